@@ -164,7 +164,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
             && user.enabled
             && (user.noPassword || Passwords.fits(user.passwords, password));
     if (user == null || !right) {
-      note(client, Denial.AUTH, command, userName);
+      logDenial(client, Denial.AUTH, command, userName);
       throw WRONG_PASSWORD;
     }
     client.user(user);
@@ -182,7 +182,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     if (denial == Denial.NONE) {
       return null;
     }
-    note(client, denial, object(denial, user, command, request), user.name());
+    logDenial(client, denial, object(denial, user, command, request), user.name());
     if (!commands.version().isRedis70()) {
       return "NOPERM " + denial.text(user.name(), command);
     }
@@ -204,7 +204,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     if (denial == Denial.NONE) {
       return null;
     }
-    note(client, denial, object(denial, user, command, request), user.name());
+    logDenial(client, denial, object(denial, user, command, request), user.name());
     return CHANGED
         + switch (denial) {
           case KEY -> "no permission to touch the specified keys";
@@ -244,7 +244,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     return denial == Denial.COMMAND ? command.fullName() : request.text(user.deniedArgument());
   }
 
-  private void note(Client client, Denial denial, String object, String userName) {
+  private void logDenial(Client client, Denial denial, String object, String userName) {
     boolean inMulti = client.transaction().isOpen();
     add(client, denial, inMulti ? "multi" : "toplevel", object, userName);
   }
@@ -370,14 +370,14 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
       AclUser user = users.remove(name);
       if (user != null) {
         deleted++;
-        endClientsOf(user, caller);
+        disconnectClientsOf(user, caller);
       }
     }
     sweep();
     return deleted;
   }
 
-  private void endClientsOf(AclUser user, @Nullable Client caller) {
+  private void disconnectClientsOf(AclUser user, @Nullable Client caller) {
     for (Client client : List.copyOf(clients.all())) {
       if (client.user() == user) {
         client.user(defaultUser);
@@ -439,14 +439,14 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     try {
       Map<String, AclUser> loaded = new UserLines(rules, commands.version()).ofFile(content, file);
       loaded.putIfAbsent(DEFAULT, unlimited());
-      takeOver(loaded, caller);
+      replaceUsers(loaded, caller);
     } finally {
       sweep();
     }
     onOpenness.run();
   }
 
-  private void takeOver(Map<String, AclUser> loaded, @Nullable Client caller) {
+  private void replaceUsers(Map<String, AclUser> loaded, @Nullable Client caller) {
     for (AclUser known : List.copyOf(users.values())) {
       AclUser changed = loaded.get(known.name());
       // Redis 7.0 disconnects the clients of every user but the default one, changed or not.
@@ -454,7 +454,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
         replace(known, changed, caller);
       } else {
         users.remove(known.name());
-        endClientsOf(known, caller);
+        disconnectClientsOf(known, caller);
       }
     }
     loaded.forEach((name, user) -> {

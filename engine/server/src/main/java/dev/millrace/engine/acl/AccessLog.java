@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  */
 final class AccessLog {
   private static final long GROUPED_MILLIS = 60_000;
-  private static final int LOOKED_AT = 10;
+  private static final int GROUPING_SCAN_MAX = 10;
 
   /** One event. */
   static final class Entry {
@@ -62,7 +62,7 @@ final class AccessLog {
     totals.merge(entry.reason, 1L, Long::sum);
     entry.id = nextId;
     Iterator<Entry> known = entries.iterator();
-    for (int i = 0; i < LOOKED_AT && known.hasNext(); i++) {
+    for (int i = 0; i < GROUPING_SCAN_MAX && known.hasNext(); i++) {
       Entry before = known.next();
       if (before.isLike(entry)) {
         known.remove();

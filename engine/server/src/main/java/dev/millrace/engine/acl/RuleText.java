@@ -96,9 +96,9 @@ final class RuleText {
       left.setCategory(best, !additive, commands.all());
     }
     for (Command command : commands.shown()) {
-      tellException(command, wanted, told, text);
+      appendException(command, wanted, told, text);
       for (Command child : command.subcommands().values()) {
-        tellException(child, wanted, told, text);
+        appendException(child, wanted, told, text);
       }
     }
     return text.toString();
@@ -144,7 +144,7 @@ final class RuleText {
     return best;
   }
 
-  private static void tellException(
+  private static void appendException(
       Command command, CommandSet wanted, CommandSet told, StringBuilder text) {
     boolean allowed = wanted.contains(command);
     if (allowed != told.contains(command)) {

@@ -57,8 +57,8 @@ public final class ClusterCommands implements CommandGroup {
             .arity(-2)
             .summary("Groups the Redis Cluster subcommands.")
             .complexity("Depends on the subcommand.");
-    declareQuestions(cluster);
-    declareQuestionsOfAdministrators(cluster);
+    declareQueries(cluster);
+    declareAdminQueries(cluster);
     declareSlots(cluster);
     declareReplicated(cluster);
     declareNodes(cluster);
@@ -83,29 +83,29 @@ public final class ClusterCommands implements CommandGroup {
         .handledBy(handlers.apply(name));
   }
 
-  private void declareQuestions(Command.Builder to) {
+  private void declareQueries(Command.Builder to) {
     to.subcommand(
-        question("info", "3.0.0", 2).tips(NONDETERMINISTIC).summary("Describes the cluster."));
-    to.subcommand(question("nodes", "3.0.0", 2).tips(NONDETERMINISTIC).summary("Lists the nodes."));
+        query("info", "3.0.0", 2).tips(NONDETERMINISTIC).summary("Describes the cluster."));
+    to.subcommand(query("nodes", "3.0.0", 2).tips(NONDETERMINISTIC).summary("Lists the nodes."));
     to.subcommand(
-        question("shards", "7.0.0", 2)
+        query("shards", "7.0.0", 2)
             .tips(NONDETERMINISTIC)
             .summary("Lists the shards with their slots and nodes."));
     to.subcommand(
-        question("slots", "3.0.0", 2)
+        query("slots", "3.0.0", 2)
             .tips(NONDETERMINISTIC)
             .summary("Lists which node serves which slots."));
     to.subcommand(
-        question("links", "7.0.0", 2)
+        query("links", "7.0.0", 2)
             .tips(NONDETERMINISTIC)
             .summary("Lists the cluster bus links."));
-    to.subcommand(question("myid", "3.0.0", 2).summary("Returns this node's ID."));
+    to.subcommand(query("myid", "3.0.0", 2).summary("Returns this node's ID."));
     to.subcommand(
-        question("myshardid", "7.2.0", 2)
+        query("myshardid", "7.2.0", 2)
             .tips(NONDETERMINISTIC)
             .summary("Returns the ID of this node's shard."));
     to.subcommand(
-        question("slot-stats", "8.2.0", -4)
+        query("slot-stats", "8.2.0", -4)
             .tips(NONDETERMINISTIC)
             .summary("Counts the keys in the slots of this shard.")
             .arguments(
@@ -127,23 +127,23 @@ public final class ClusterCommands implements CommandGroup {
                                 .optional())
                         .after("ORDERBY"))));
     to.subcommand(
-        question("keyslot", "3.0.0", 3)
+        query("keyslot", "3.0.0", 3)
             .summary("Returns the slot of a key.")
             .arguments(Argument.of("key", "string")));
     to.subcommand(
-        question("getkeysinslot", "3.0.0", 4)
+        query("getkeysinslot", "3.0.0", 4)
             .tips(NONDETERMINISTIC)
             .summary("Returns keys of a slot.")
             .arguments(Argument.of("slot", "integer"), Argument.of("count", "integer")));
     to.subcommand(
-        question("countkeysinslot", "3.0.0", 3)
+        query("countkeysinslot", "3.0.0", 3)
             .summary("Counts the keys of a slot.")
             .arguments(Argument.of("slot", "integer")));
     to.subcommand(
         child("help", "5.0.0", 2).flags(LOADING, STALE).summary("Lists the subcommands."));
   }
 
-  private void declareQuestionsOfAdministrators(Command.Builder to) {
+  private void declareAdminQueries(Command.Builder to) {
     for (String name : new String[] {"replicas", "slaves"}) {
       to.subcommand(
           child(name, name.equals("slaves") ? "3.0.0" : "5.0.0", 3)
@@ -290,7 +290,7 @@ public final class ClusterCommands implements CommandGroup {
             .arguments(Argument.of("config-epoch", "integer")));
   }
 
-  private Command.Builder question(String name, String since, int arity) {
+  private Command.Builder query(String name, String since, int arity) {
     return child(name, since, arity).flags(STALE);
   }
 

@@ -20,7 +20,7 @@ import java.nio.charset.StandardCharsets;
  */
 public final class MemoryCommands implements CommandGroup {
   private static final byte[] SAMPLES = "samples".getBytes(StandardCharsets.US_ASCII);
-  private static final double FRAGMENTATION_WORTH_A_WORD = 1.4;
+  private static final double HIGH_FRAGMENTATION = 1.4;
   private static final long SMALL_BYTES = 5 * 1024 * 1024;
 
   private final MemoryStatus memory;
@@ -171,7 +171,7 @@ public final class MemoryCommands implements CommandGroup {
     String text;
     if (memory.datasetBytes() < SMALL_BYTES) {
       text = "The dataset is too small for a diagnosis.\n";
-    } else if (fragmentation() > FRAGMENTATION_WORTH_A_WORD) {
+    } else if (fragmentation() > HIGH_FRAGMENTATION) {
       text =
           "The allocator holds "
               + InfoWriter.human(memory.reservedBytes())

@@ -120,7 +120,7 @@ public final class Client {
   private boolean monitor;
   private @Nullable Object tracking;
   private User user = User.UNRESTRICTED;
-  private @Nullable DeferredMessages aside;
+  private @Nullable DeferredMessages deferredMessages;
 
   public Client(long id, @Nullable Connection connection, ReplyWriter reply, long nowMillis) {
     this.id = id;
@@ -539,24 +539,24 @@ public final class Client {
 
   /** Defers a message while replies are being dropped; see {@link #releaseAside}. */
   public void putAside(long address, long bytes) {
-    if (aside == null) {
-      aside = new DeferredMessages();
+    if (deferredMessages == null) {
+      deferredMessages = new DeferredMessages();
     }
-    aside.add(address, bytes);
+    deferredMessages.add(address, bytes);
   }
 
   /** Writes the deferred messages. Call it only when no reply is about to be dropped. */
   public void releaseAside() {
-    if (aside != null) {
-      aside.writeTo(reply);
-      aside = null;
+    if (deferredMessages != null) {
+      deferredMessages.writeTo(reply);
+      deferredMessages = null;
     }
   }
 
   /** Output bytes not yet written to the client's socket. */
   public long waitingBytes() {
     return reply.bytesPending()
-        + (aside == null ? 0 : aside.length())
+        + (deferredMessages == null ? 0 : deferredMessages.length())
         + (connection == null ? 0 : connection.bytesOutstanding());
   }
 

@@ -131,7 +131,7 @@ public final class Clients {
     }
     client.afterCommand();
     wrote(client);
-    letGoOn(client);
+    makeRunnable(client);
   }
 
   private void endWait(Client client) {
@@ -203,7 +203,7 @@ public final class Clients {
   /** Resumes a suspended client in this round. */
   public void resume(Client client) {
     if (client.isSuspended()) {
-      letGoOn(client);
+      makeRunnable(client);
     }
   }
 
@@ -226,7 +226,7 @@ public final class Clients {
     return next;
   }
 
-  private void letGoOn(Client client) {
+  private void makeRunnable(Client client) {
     client.hold(Hold.RELEASED);
     runnable.add(client);
   }

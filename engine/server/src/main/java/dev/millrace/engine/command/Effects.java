@@ -75,7 +75,7 @@ public final class Effects implements AutoCloseable {
   /** Propagates the request itself, byte for byte if it arrived as a RESP array. */
   public void verbatim(int databaseIndex, Request request) {
     if (renames && request.command() instanceof Command command) {
-      underOwnName(databaseIndex, request, command);
+      withOriginalName(databaseIndex, request, command);
       return;
     }
     if (request.wireLength() > 0) {
@@ -94,7 +94,7 @@ public final class Effects implements AutoCloseable {
   }
 
   /** Uses the original command name, so that AOF loading and replicas do not depend on renames. */
-  private void underOwnName(int databaseIndex, Request request, Command command) {
+  private void withOriginalName(int databaseIndex, Request request, Command command) {
     command(databaseIndex, request.argc());
     argument(command.nameBytes());
     for (int i = 1; i < request.argc(); i++) {

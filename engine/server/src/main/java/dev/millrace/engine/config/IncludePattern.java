@@ -34,7 +34,7 @@ final class IncludePattern {
       List<Path> next = new ArrayList<>();
       for (Path folder : found) {
         if (GlobPattern.isPattern(part.toString())) {
-          next.addAll(fitting(folder, part.toString()));
+          next.addAll(matching(folder, part.toString()));
         } else if (Files.exists(folder.resolve(part))) {
           next.add(folder.resolve(part));
         }
@@ -44,7 +44,7 @@ final class IncludePattern {
     return found;
   }
 
-  private static List<Path> fitting(Path folder, String pattern) throws IOException {
+  private static List<Path> matching(Path folder, String pattern) throws IOException {
     PathMatcher glob = matcher(pattern);
     List<Path> found = new ArrayList<>();
     try (DirectoryStream<Path> all = Files.newDirectoryStream(folder)) {

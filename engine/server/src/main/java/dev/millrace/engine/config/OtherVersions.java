@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * <p>Immutable and thread-safe.
  */
 final class OtherVersions {
-  private static final Map<String, String> SAME =
+  private static final Map<String, String> EQUIVALENT_NAMES =
       Map.of(
           "primaryauth", "masterauth",
           "primaryuser", "masteruser",
@@ -48,10 +48,10 @@ final class OtherVersions {
           "");
 
   /** Removed directives, which Redis also ignores regardless of their value. */
-  private static final Set<String> GONE =
+  private static final Set<String> REMOVED =
       Set.of("list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands");
 
-  private static final Set<String> WITHOUT_MEANING =
+  private static final Set<String> IGNORED =
       Arrays.stream(
               """
               active-defrag-cycle-us aof-load-corrupt-tail-max-size array-slice-size array-sparse-kmax
@@ -85,12 +85,12 @@ final class OtherVersions {
 
   /** Maps a lower-case directive name to its Millrace equivalent. */
   static String nameHere(String name) {
-    return SAME.getOrDefault(name, name);
+    return EQUIVALENT_NAMES.getOrDefault(name, name);
   }
 
   /** All foreign directive names, mapped to their Millrace equivalents. */
   static Map<String, String> names() {
-    return SAME;
+    return EQUIVALENT_NAMES;
   }
 
   /** Maps an unsupported value to the closest supported one; returns other values unchanged. */
@@ -105,7 +105,7 @@ final class OtherVersions {
 
   /** Whether the name is a known directive of another version. */
   static boolean isKnown(String name) {
-    return GONE.contains(name) || WITHOUT_MEANING.contains(name) || ONLY_OFF.containsKey(name);
+    return REMOVED.contains(name) || IGNORED.contains(name) || ONLY_OFF.containsKey(name);
   }
 
   /**
@@ -123,6 +123,6 @@ final class OtherVersions {
               + (off.isEmpty() ? "\"\"" : off)
               + ", or remove the line");
     }
-    return WITHOUT_MEANING.contains(name);
+    return IGNORED.contains(name);
   }
 }

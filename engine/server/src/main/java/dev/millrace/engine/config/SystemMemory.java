@@ -14,7 +14,7 @@ public final class SystemMemory {
   /** The instance for the current process. */
   public static final SystemMemory HERE = new SystemMemory(Path.of("/"));
 
-  private static final long NOT_TOLD = Long.MAX_VALUE;
+  private static final long UNKNOWN = Long.MAX_VALUE;
 
   private final Path root;
 
@@ -34,7 +34,7 @@ public final class SystemMemory {
     long limit = groupBytes();
     return Math.min(
         ofMachine("MemAvailable:"),
-        used == NOT_TOLD || limit == NOT_TOLD ? NOT_TOLD : limit - used + cacheBytes());
+        used == UNKNOWN || limit == UNKNOWN ? UNKNOWN : limit - used + cacheBytes());
   }
 
   /** The cgroup's page cache. AOF writes grow it up to the limit, but the kernel can reclaim it. */
@@ -52,7 +52,7 @@ public final class SystemMemory {
   /** The cgroup memory limit; {@link Long#MAX_VALUE} unless it is below the machine's memory. */
   public long groupBytes() {
     long limit = ofGroup("memory.max", "memory.limit_in_bytes");
-    return limit < ofMachine("MemTotal:") ? limit : NOT_TOLD;
+    return limit < ofMachine("MemTotal:") ? limit : UNKNOWN;
   }
 
   private long ofMachine(String field) {
@@ -66,7 +66,7 @@ public final class SystemMemory {
     } catch (IOException | NumberFormatException e) {
       // Report the value as unknown.
     }
-    return NOT_TOLD;
+    return UNKNOWN;
   }
 
   private long ofGroup(String file, String fileOfFirstVersion) {
@@ -102,7 +102,7 @@ public final class SystemMemory {
       // A cgroup without a limit reports "max", which fails to parse.
       return Long.parseLong(Files.readString(file).strip());
     } catch (IOException | NumberFormatException e) {
-      return NOT_TOLD;
+      return UNKNOWN;
     }
   }
 }

@@ -39,7 +39,7 @@ public final class Scripting implements AutoCloseable {
             dataset.replies,
             runner,
             config.server.busyReplyThreshold::value,
-            () -> foldersForCode(config));
+            () -> libraryDirectories(config));
     scripts = new Scripts(engine);
     libraries = new Libraries(engine);
     footprint = new ScriptFootprint(scripts, libraries);
@@ -82,7 +82,7 @@ public final class Scripting implements AutoCloseable {
    * Directories, in order of preference, for a temporary copy of the Lua library if it cannot be
    * loaded from memory.
    */
-  private static List<Path> foldersForCode(Config config) {
+  private static List<Path> libraryDirectories(Config config) {
     return List.of(
         Path.of(System.getProperty("java.io.tmpdir", "/tmp")), config.persistence.directory());
   }

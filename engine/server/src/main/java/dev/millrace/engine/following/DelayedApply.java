@@ -75,7 +75,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   boolean run(long nowMillis) {
     long due = schedule.due(stream.offset(), nowMillis);
     reread.upTo(due);
-    for (int i = 0; i < CHUNKS_PER_ROUND && mayGoOn(due); i++) {
+    for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(due); i++) {
       applyNext(due);
       if (isBaseAwaited.getAsBoolean() && isAtSegmentEnd()) {
         // Yield here: a base can be written at this segment boundary, but not after the next chunk.
@@ -83,10 +83,10 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
       }
     }
     schedule.applied(applier.appliedOffset());
-    return mayGoOn(due);
+    return canContinue(due);
   }
 
-  private boolean mayGoOn(long due) {
+  private boolean canContinue(long due) {
     return reread.next() != null && given < due && failure == null;
   }
 

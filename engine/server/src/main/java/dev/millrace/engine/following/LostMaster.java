@@ -19,7 +19,7 @@ final class LostMaster {
    * The master is considered to have lost its data if the replica has more than this many times as
    * many keys.
    */
-  private static final int KEYS_FOR_ONE = 2;
+  private static final int KEY_LOSS_RATIO = 2;
 
   private final Clients clients;
   private final Keyspace keyspace;
@@ -50,7 +50,7 @@ final class LostMaster {
    * @param keys number of keys in the received dataset
    */
   @Nullable String refusal(MasterLink from, long keys) {
-    if (keys * KEYS_FOR_ONE >= keyspace.size()) {
+    if (keys * KEY_LOSS_RATIO >= keyspace.size()) {
       refused = null;
       return null;
     }

@@ -74,7 +74,7 @@ final class MasterStreamQueue implements Slice {
       // CLIENT PAUSE also applies to the master's stream, because the dataset must not change.
       return false;
     }
-    for (int i = 0; i < CHUNKS_PER_ROUND && mayGoOn(); i++) {
+    for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(); i++) {
       applyNext();
     }
     renewLinkForDelay();
@@ -83,7 +83,7 @@ final class MasterStreamQueue implements Slice {
     if (due != null) {
       stuckAt(due);
     }
-    return more || mayGoOn();
+    return more || canContinue();
   }
 
   /** Never idles, because the replica lags until it has applied the queued data. */
@@ -92,7 +92,7 @@ final class MasterStreamQueue implements Slice {
     return false;
   }
 
-  private boolean mayGoOn() {
+  private boolean canContinue() {
     return !received.isEmpty() && stream.hasRoom() && !isSnapshotCongested.getAsBoolean();
   }
 

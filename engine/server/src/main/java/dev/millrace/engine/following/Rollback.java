@@ -95,7 +95,7 @@ final class Rollback {
     }
     try {
       begin(link, terms, log);
-      return goBack(link, fork, terms, log);
+      return rollBackTo(link, fork, terms, log);
     } finally {
       progress.end();
       executor.submit(() -> takeover.endLoading(link));
@@ -108,7 +108,7 @@ final class Rollback {
    */
   private void begin(MasterLink link, RollbackStart.Terms terms, SegmentedLog log)
       throws IOException, InterruptedException {
-    requireOurs(executor.call(() -> start.begin(link)));
+    requireCurrentLink(executor.call(() -> start.begin(link)));
     while (!executor.call(start::isLogFree) || log.writtenOffset() < terms.end()) {
       if (link.isClosed() || !disk.isWriting()) {
         throw new IOException("the replication stream could not be written to the AOF completely");
@@ -117,13 +117,13 @@ final class Rollback {
     }
   }
 
-  private static void requireOurs(boolean stillOurs) throws IOException {
+  private static void requireCurrentLink(boolean stillOurs) throws IOException {
     if (!stillOurs) {
       throw new IOException("this server no longer replicates from that master");
     }
   }
 
-  private long goBack(MasterLink link, ForkPoint fork, RollbackStart.Terms terms, SegmentedLog log)
+  private long rollBackTo(MasterLink link, ForkPoint fork, RollbackStart.Terms terms, SegmentedLog log)
       throws IOException, InterruptedException {
     BaseInfo base = baseBefore(log, fork.offset());
     long from = base == null ? 0 : base.offset();
@@ -161,7 +161,7 @@ final class Rollback {
             new DatasetSwitch.Next(next, past.libraries(), offset, database, history, false));
       }
       room.sufficed();
-      tell(terms, offset, cut);
+      logDiscardedWrites(terms, offset, cut);
       return offset;
     }
   }
@@ -186,11 +186,11 @@ final class Rollback {
       throws IOException, InterruptedException {
     try (IncomingDataset nothing = new IncomingDataset(environment, config, terms.policy())) {
       nothing.handOver();
-      requireOurs(executor.call(() -> takeover.empty(link, nothing, bytes)));
+      requireCurrentLink(executor.call(() -> takeover.empty(link, nothing, bytes)));
     }
   }
 
-  private void tell(RollbackStart.Terms terms, long offset, LogCut cut) {
+  private void logDiscardedWrites(RollbackStart.Terms terms, long offset, LogCut cut) {
     long bytes = terms.end() - offset;
     long millis = progress.done(bytes);
     LOG.warn(
@@ -224,7 +224,7 @@ final class Rollback {
     private final MasterLink link;
     private final PastDataset past;
     private final boolean beside;
-    private long nextLook;
+    private long nextMemoryCheck;
 
     Watch(MasterLink link, PastDataset past, boolean beside) {
       this.link = link;
@@ -239,8 +239,8 @@ final class Rollback {
       if (link.isClosed()) {
         throw new GivenUpException("the master link was closed");
       }
-      if (beside && bytes >= nextLook) {
-        nextLook = bytes + SecondDatasetRoom.LOOK_EVERY_BYTES;
+      if (beside && bytes >= nextMemoryCheck) {
+        nextMemoryCheck = bytes + SecondDatasetRoom.LOOK_EVERY_BYTES;
         if (!room.isLeft()) {
           room.lacked();
           throw new GivenUpException("there is not enough memory for two datasets");

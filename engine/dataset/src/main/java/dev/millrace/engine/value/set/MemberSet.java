@@ -18,8 +18,8 @@ public final class MemberSet implements AutoCloseable {
   final ItemTable table;
   private final SlabAllocator memory;
   private final long text;
-  private final Element shown = new Element();
-  private final EntryVisitor showItem = this::showItem;
+  private final Element visited = new Element();
+  private final EntryVisitor visitItem = this::visitItem;
   private MemberVisitor visitor = member -> {};
   private boolean numbersOnly = true;
   private long largest;
@@ -72,12 +72,12 @@ public final class MemberSet implements AutoCloseable {
   /** Visits every member, in unspecified order. */
   public void forEach(MemberVisitor to) {
     visitor = to;
-    table.dict.forEach(showItem);
+    table.dict.forEach(visitItem);
   }
 
-  private void showItem(long item) {
-    shown.string(MemberItem.address(item), MemberItem.length(item));
-    visitor.visit(shown);
+  private void visitItem(long item) {
+    visited.string(MemberItem.address(item), MemberItem.length(item));
+    visitor.visit(visited);
   }
 
   /** Whether the set has only ever held integers, and never more than {@code atMost} at a time. */

@@ -80,7 +80,7 @@ final class SetRdb {
         case INTSET -> {
           from.string();
           if (!Intset.isSound(from.address(), from.bytes())) {
-            throw damaged();
+            throw corrupt();
           }
           return Intset.count(from.address()) == 0
               ? 0
@@ -100,7 +100,7 @@ final class SetRdb {
     for (long left = count; left > 0; left--) {
       from.string();
       if (from.bytes() > Integer.MAX_VALUE) {
-        throw damaged();
+        throw corrupt();
       }
       loading.add(from.address(), (int) from.bytes(), count);
     }
@@ -110,7 +110,7 @@ final class SetRdb {
     from.string();
     long lp = from.address();
     if (!ListpackValidation.isSound(lp, from.bytes())) {
-      throw damaged();
+      throw corrupt();
     }
     int count = Listpack.count(lp);
     for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
@@ -119,7 +119,7 @@ final class SetRdb {
     }
   }
 
-  private static ValueFormatException damaged() {
+  private static ValueFormatException corrupt() {
     return new ValueFormatException("a corrupt set");
   }
 
@@ -157,7 +157,7 @@ final class SetRdb {
       }
       entry = type.add(database, entry, hash, address, length);
       if (!type.changed()) {
-        throw damaged();
+        throw corrupt();
       }
     }
 

@@ -58,8 +58,8 @@ public final class SetType extends PackedOrTable {
   /** Scratch buffer for formatting an integer. */
   private final long text;
 
-  private final Element shown = new Element();
-  private final EntryVisitor showItem = this::showItem;
+  private final Element visited = new Element();
+  private final EntryVisitor visitItem = this::visitItem;
   private MemberVisitor visitor = member -> {};
   private boolean changed;
 
@@ -145,28 +145,28 @@ public final class SetType extends PackedOrTable {
         long set = Packed.address(entry);
         int count = Intset.count(set);
         for (int i = 0; i < count; i++) {
-          shown.number(Intset.get(set, i));
-          to.visit(shown);
+          visited.number(Intset.get(set, i));
+          to.visit(visited);
         }
       }
       case LISTPACK -> {
         long lp = Packed.address(entry);
         for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
-          Listpack.read(lp, pos, shown);
-          to.visit(shown);
+          Listpack.read(lp, pos, visited);
+          to.visit(visited);
         }
       }
       default -> {
         visitor = to;
         walked.open(entry);
-        walked.dict.forEach(showItem);
+        walked.dict.forEach(visitItem);
       }
     }
   }
 
-  private void showItem(long item) {
-    shown.string(MemberItem.address(item), MemberItem.length(item));
-    visitor.visit(shown);
+  private void visitItem(long item) {
+    visited.string(MemberItem.address(item), MemberItem.length(item));
+    visitor.visit(visited);
   }
 
   /**
@@ -182,7 +182,7 @@ public final class SetType extends PackedOrTable {
     }
     visitor = to;
     walked.open(entry);
-    return walked.dict.scan(cursor, showItem);
+    return walked.dict.scan(cursor, visitItem);
   }
 
   /** Picks a random member, approximately uniformly. */
@@ -214,7 +214,7 @@ public final class SetType extends PackedOrTable {
     } else if (Entry.encoding(entry) == TABLE) {
       visitor = to;
       walked.open(entry);
-      Sample.of(walked.dict, count, random, showItem);
+      Sample.of(walked.dict, count, random, visitItem);
     } else {
       long[] left = {size, count};
       forEach(

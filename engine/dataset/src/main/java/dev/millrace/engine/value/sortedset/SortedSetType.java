@@ -48,7 +48,7 @@ public final class SortedSetType extends PackedOrTable {
   private final SortedSetCursor inner;
   private final TreeCursor slot = new TreeCursor();
   private final Element element = new Element();
-  private final EntryVisitor showItem = this::showItem;
+  private final EntryVisitor visitItem = this::visitItem;
   private ScoredMemberVisitor visitor = (member, score) -> {};
   private double score;
 
@@ -168,7 +168,7 @@ public final class SortedSetType extends PackedOrTable {
     if (isTable(entry)) {
       visitor = to;
       table.open(entry);
-      table.dict.forEach(showItem);
+      table.dict.forEach(visitItem);
       return;
     }
     forEachOfListpack(Packed.address(entry), to);
@@ -182,7 +182,7 @@ public final class SortedSetType extends PackedOrTable {
     }
   }
 
-  private void showItem(long item) {
+  private void visitItem(long item) {
     element.string(ScoredItem.address(item), ScoredItem.length(item));
     visitor.visit(element, ScoredItem.score(item));
   }
@@ -200,7 +200,7 @@ public final class SortedSetType extends PackedOrTable {
     }
     visitor = to;
     table.open(entry);
-    return table.dict.scan(cursor, showItem);
+    return table.dict.scan(cursor, visitItem);
   }
 
   // Writing

@@ -126,7 +126,7 @@ public final class StreamCursor {
   /** Moves to the next entry in the range; returns false if there is none. */
   public boolean next() {
     if (onEntry && !backward) {
-      passEntry();
+      skipEntry();
     }
     onEntry = false;
     while (node != 0) {
@@ -138,16 +138,16 @@ public final class StreamCursor {
       boolean deleted = backward ? stepBackward() : readHead(at);
       // A deleted entry may have a higher ID than later entries, because XSETID can lower the last
       // ID.
-      if (!deleted && (backward ? isBefore() : isBehind())) {
+      if (!deleted && (backward ? isBefore() : isAfter())) {
         node = 0;
         return false;
       }
-      if (!deleted && !(backward ? isBehind() : isBefore())) {
+      if (!deleted && !(backward ? isAfter() : isBefore())) {
         onEntry = true;
         return true;
       }
       if (!backward) {
-        passEntry();
+        skipEntry();
       }
     }
     return false;
@@ -157,7 +157,7 @@ public final class StreamCursor {
     return StreamId.compare(millis, sequence, fromMillis, fromSequence) < 0;
   }
 
-  private boolean isBehind() {
+  private boolean isAfter() {
     return StreamId.compare(millis, sequence, toMillis, toSequence) > 0;
   }
 
@@ -171,7 +171,7 @@ public final class StreamCursor {
     return readHead(pos);
   }
 
-  private void passEntry() {
+  private void skipEntry() {
     at = skip(value, left * (sameFields ? 1 : 2) + 1);
   }
 

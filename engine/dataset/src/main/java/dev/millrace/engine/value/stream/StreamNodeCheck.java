@@ -56,7 +56,7 @@ final class StreamNodeCheck {
       long flags = integer();
       id.set(millis + integer(), sequence + integer());
       any = true;
-      if (!passContent(flags, fields)) {
+      if (!skipContent(flags, fields)) {
         return false;
       }
       if ((flags & StreamNodes.DELETED) != 0) {
@@ -72,7 +72,7 @@ final class StreamNodeCheck {
     return any && live == 0 && deleted == 0;
   }
 
-  private boolean passContent(long flags, long masterFields) {
+  private boolean skipContent(long flags, long masterFields) {
     boolean sameFields = (flags & StreamNodes.SAME_FIELDS) != 0;
     long parts = 3;
     if (sameFields) {

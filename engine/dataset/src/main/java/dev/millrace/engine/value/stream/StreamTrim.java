@@ -57,7 +57,7 @@ final class StreamTrim {
         continue;
       }
       if (!approximately) {
-        removed += within(node);
+        removed += trimWithin(node);
       }
       break;
     }
@@ -88,7 +88,7 @@ final class StreamTrim {
   }
 
   /** Marks the leading entries of a node as deleted; returns their number. */
-  private long within(long node) {
+  private long trimWithin(long node) {
     nodes.aboutToChange(stream, node);
     long lp = StreamNodes.listpack(node);
     int pos = Listpack.next(lp, Listpack.next(lp, Listpack.first(lp)));

@@ -147,14 +147,14 @@ public final class ClientCommands implements CommandGroup {
   }
 
   private void list(Call call) {
-    List<Client> present = present();
+    List<Client> visibleClients = visibleClients();
     List<Client> shown = new ArrayList<>();
     MasterPeer master = clients.master();
     if (call.argc() == 2) {
-      shown.addAll(present);
+      shown.addAll(visibleClients);
     } else if (call.argc() == 4 && call.is(2, TYPE)) {
       ClientFilter.Kind kind = ClientFilter.Kind.parse(call, 3);
-      for (Client client : present) {
+      for (Client client : visibleClients) {
         if (ClientFilter.Kind.of(client) == kind) {
           shown.add(client);
         }
@@ -162,7 +162,7 @@ public final class ClientCommands implements CommandGroup {
     } else if (call.argc() > 3 && call.is(2, ID) && !hasFilterAfterIds(call)) {
       for (int i = 3; i < call.argc(); i++) {
         long id = call.longArgument(i, BAD_ID);
-        for (Client client : present) {
+        for (Client client : visibleClients) {
           if (client.id() == id) {
             shown.add(client);
           }
@@ -170,7 +170,7 @@ public final class ClientCommands implements CommandGroup {
       }
     } else if (!call.repliesAsRedis70()) {
       ClientFilter filter = ClientFilter.parse(call, isUser, false);
-      for (Client client : present) {
+      for (Client client : visibleClients) {
         if (master != null && client == master.client()
             ? filter.accepts(master)
             : filter.accepts(client)) {
@@ -203,18 +203,18 @@ public final class ClientCommands implements CommandGroup {
   }
 
   /** Returns all clients that have not been killed, including the master link. */
-  private List<Client> present() {
-    List<Client> present = new ArrayList<>(clients.size() + 1);
+  private List<Client> visibleClients() {
+    List<Client> visibleClients = new ArrayList<>(clients.size() + 1);
     MasterPeer master = clients.master();
     if (master != null) {
-      present.add(master.client());
+      visibleClients.add(master.client());
     }
     for (Client client : clients.all()) {
       if (!client.isKilled()) {
-        present.add(client);
+        visibleClients.add(client);
       }
     }
-    return present;
+    return visibleClients;
   }
 
   private static void info(Call call) {

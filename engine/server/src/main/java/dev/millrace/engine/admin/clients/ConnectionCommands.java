@@ -146,10 +146,10 @@ public final class ConnectionCommands implements CommandGroup {
       client.rename(name);
     }
     call.reply().protocol((int) protocol);
-    introduce(call.reply(), client);
+    writeHelloReply(call.reply(), client);
   }
 
-  private void introduce(ReplyWriter reply, Client client) {
+  private void writeHelloReply(ReplyWriter reply, Client client) {
     reply.map(mode.keepsData() ? 7 : 6);
     reply.bulk("server");
     reply.bulk("redis");

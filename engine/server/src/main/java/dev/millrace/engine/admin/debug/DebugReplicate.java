@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class DebugReplicate {
-  private static final CommandError NOT_IN_THE_LOG =
+  private static final CommandError NOT_REPLICABLE =
       new CommandError("ERR only write and publish commands can be replicated");
 
   private @Nullable CommandTable commands;
@@ -32,7 +32,7 @@ final class DebugReplicate {
   void run(Call call) {
     Command command = commands == null ? null : commands.find(call.address(2), call.length(2));
     if (command == null || !(command.isWrite() || command.has(CommandFlag.MAY_REPLICATE))) {
-      throw NOT_IN_THE_LOG;
+      throw NOT_REPLICABLE;
     }
     Effects effect = call.effect(call.argc() - 2);
     for (int i = 2; i < call.argc(); i++) {

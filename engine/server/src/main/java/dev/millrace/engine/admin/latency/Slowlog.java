@@ -119,14 +119,14 @@ public final class Slowlog implements CallObserver {
 
   private boolean isSecret(Request request, Command command, int argument) {
     return switch (command.fullName()) {
-      case "config|set" -> argument > 2 && argument % 2 == 1 && sets(request, argument);
+      case "config|set" -> argument > 2 && argument % 2 == 1 && setsSensitiveDirective(request, argument);
       case "acl|deluser", "acl|getuser" ->
           argument > 1 && !config.server.redisVersion.value().isRedis70();
       default -> Redaction.isSecret(request, command, argument);
     };
   }
 
-  private boolean sets(Request request, int argument) {
+  private boolean setsSensitiveDirective(Request request, int argument) {
     Directive directive = config.find(request.text(argument - 1));
     return directive != null && directive.isSensitive();
   }

@@ -17,7 +17,7 @@ import java.util.Locale;
  * <p>Owned by: executor thread.
  */
 public final class SlowlogCommands implements CommandGroup {
-  private static final int ENTRIES_UNLESS_SAID = 10;
+  private static final int DEFAULT_COUNT = 10;
   private static final CommandError BAD_COUNT =
       new CommandError("ERR count should be greater than or equal to -1");
 
@@ -131,7 +131,7 @@ public final class SlowlogCommands implements CommandGroup {
   }
 
   private static long count(Call call) {
-    long wanted = call.argc() == 2 ? ENTRIES_UNLESS_SAID : call.longArgument(2, BAD_COUNT);
+    long wanted = call.argc() == 2 ? DEFAULT_COUNT : call.longArgument(2, BAD_COUNT);
     if (wanted < -1) {
       throw BAD_COUNT;
     }

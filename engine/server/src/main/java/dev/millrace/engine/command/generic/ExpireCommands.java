@@ -110,7 +110,7 @@ final class ExpireCommands implements CommandGroup {
 
   private static void expire(Call call, boolean inSeconds, boolean relative) {
     int conditions = conditions(call);
-    long at = moment(call, inSeconds, relative);
+    long at = expiryMillis(call, inSeconds, relative);
     Database database = call.database();
     long hash = call.keyHash(1);
     long entry = database.findForWrite(call.address(1), call.length(1), hash);
@@ -161,7 +161,7 @@ final class ExpireCommands implements CommandGroup {
   }
 
   /** Parses the expiry time as Unix milliseconds. A past time may be negative. */
-  private static long moment(Call call, boolean inSeconds, boolean relative) {
+  private static long expiryMillis(Call call, boolean inSeconds, boolean relative) {
     long value = call.longArgument(2);
     if (inSeconds && (value > Long.MAX_VALUE / 1000 || value < Long.MIN_VALUE / 1000)) {
       throw invalidExpiry(call);

@@ -23,25 +23,25 @@ final class TimeToLiveCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        telling("ttl", "1.0.0", "Returns a key's time to live in seconds.")
+        declaration("ttl", "1.0.0", "Returns a key's time to live in seconds.")
             .tips("nondeterministic_output")
-            .handledBy(call -> tell(call, true, true)));
+            .handledBy(call -> replyWithExpiry(call, true, true)));
     table.add(
-        telling("pttl", "2.6.0", "Returns a key's time to live in milliseconds.")
+        declaration("pttl", "2.6.0", "Returns a key's time to live in milliseconds.")
             .tips("nondeterministic_output")
-            .handledBy(call -> tell(call, false, true)));
+            .handledBy(call -> replyWithExpiry(call, false, true)));
     table.add(
-        telling("expiretime", "7.0.0", "Returns the Unix time in seconds at which a key expires.")
-            .handledBy(call -> tell(call, true, false)));
+        declaration("expiretime", "7.0.0", "Returns the Unix time in seconds at which a key expires.")
+            .handledBy(call -> replyWithExpiry(call, true, false)));
     table.add(
-        telling(
+        declaration(
                 "pexpiretime",
                 "7.0.0",
                 "Returns the Unix time in milliseconds at which a key expires.")
-            .handledBy(call -> tell(call, false, false)));
+            .handledBy(call -> replyWithExpiry(call, false, false)));
   }
 
-  private static Command.Builder telling(String name, String since, String summary) {
+  private static Command.Builder declaration(String name, String since, String summary) {
     return Command.named(name)
         .group("generic")
         .since(since)
@@ -54,7 +54,7 @@ final class TimeToLiveCommands implements CommandGroup {
         .arguments(Argument.key("key"));
   }
 
-  private static void tell(Call call, boolean inSeconds, boolean relative) {
+  private static void replyWithExpiry(Call call, boolean inSeconds, boolean relative) {
     long entry = call.database().peek(call.address(1), call.length(1), call.keyHash(1));
     if (entry == 0) {
       call.reply().integer(NO_KEY);

@@ -225,7 +225,7 @@ final class FieldCommands implements CommandGroup {
   }
 
   private void replyValue(Call call, long entry, int field) {
-    if (isThere(call, entry, field)) {
+    if (lookUpField(call, entry, field)) {
       Elements.reply(call.reply(), value);
     } else {
       call.reply().nullBulk();
@@ -233,15 +233,15 @@ final class FieldCommands implements CommandGroup {
   }
 
   /** Looks up a field and, if it exists, stores its value in {@link #value}. */
-  private boolean isThere(Call call, long entry, int field) {
+  private boolean lookUpField(Call call, long entry, int field) {
     return entry != 0 && hashes.get(entry, call.address(field), call.length(field), value);
   }
 
   private void exists(Call call) {
-    call.reply().integer(isThere(call, HashCommands.find(call, hashes), 2) ? 1 : 0);
+    call.reply().integer(lookUpField(call, HashCommands.find(call, hashes), 2) ? 1 : 0);
   }
 
   private void valueLength(Call call) {
-    call.reply().integer(isThere(call, HashCommands.find(call, hashes), 2) ? value.length() : 0);
+    call.reply().integer(lookUpField(call, HashCommands.find(call, hashes), 2) ? value.length() : 0);
   }
 }

@@ -168,13 +168,13 @@ final class FieldExchangeCommands implements CommandGroup {
     if (doneCount > 0) {
       call.changed(doneCount);
       if (persist) {
-        expired(call, FieldExpiryCommands.BEFORE_PERSIST_MILLIS);
+        propagateExpiry(call, FieldExpiryCommands.BEFORE_PERSIST_MILLIS);
         fields(named(call, 4 + doneCount, HPERSIST).argument(FIELDS).argument(doneCount), call);
       } else {
-        expired(call, at);
+        propagateExpiry(call, at);
       }
       call.keyChanged(1);
-      eventOfDone(call).publish(call, persist ? "hpersist" : "hexpire");
+      eventForChangedFields(call).publish(call, persist ? "hpersist" : "hexpire");
     }
   }
 
@@ -221,11 +221,11 @@ final class FieldExchangeCommands implements CommandGroup {
         entry = expire(call, entry, i, before);
         doneCount = 1;
         done[0] = i;
-        expired(call, before);
+        propagateExpiry(call, before);
       }
     }
     if (at >= 0) {
-      expired(call, at);
+      propagateExpiry(call, at);
     }
     call.changed((end - first) / 2);
     call.keyChanged(1);
@@ -337,7 +337,7 @@ final class FieldExchangeCommands implements CommandGroup {
       fields(named(call, 2 + doneCount, HDEL), call);
       call.keyChanged(1);
       // Step 2 means HSETEX, which published hset for every field, so hdel lists them all too.
-      (step == 2 ? event.begin(call).addPairs(call, first, end) : eventOfDone(call))
+      (step == 2 ? event.begin(call).addPairs(call, first, end) : eventForChangedFields(call))
           .publish(call, "hdel");
       if (emptied) {
         call.notify(KeyspaceEvents.GENERIC, "del", 1);
@@ -345,7 +345,7 @@ final class FieldExchangeCommands implements CommandGroup {
     }
   }
 
-  private FieldEvent eventOfDone(Call call) {
+  private FieldEvent eventForChangedFields(Call call) {
     event.begin(call);
     for (int i = 0; i < doneCount; i++) {
       event.add(call, done[i]);
@@ -353,7 +353,7 @@ final class FieldExchangeCommands implements CommandGroup {
     return event;
   }
 
-  private void expired(Call call, long at) {
+  private void propagateExpiry(Call call, long at) {
     fields(
         named(call, 5 + doneCount, HPEXPIREAT).argument(at).argument(FIELDS).argument(doneCount),
         call);

@@ -25,22 +25,22 @@ final class FieldTimeCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        telling("httl", "Returns the time to live of fields in seconds.")
+        declaration("httl", "Returns the time to live of fields in seconds.")
             .tips("nondeterministic_output")
             .handledBy(call -> reply(call, 1000, true)));
     table.add(
-        telling("hpttl", "Returns the time to live of fields in milliseconds.")
+        declaration("hpttl", "Returns the time to live of fields in milliseconds.")
             .tips("nondeterministic_output")
             .handledBy(call -> reply(call, 1, true)));
     table.add(
-        telling("hexpiretime", "Returns the expiry of fields as a Unix time in seconds.")
+        declaration("hexpiretime", "Returns the expiry of fields as a Unix time in seconds.")
             .handledBy(call -> reply(call, 1000, false)));
     table.add(
-        telling("hpexpiretime", "Returns the expiry of fields as a Unix time in milliseconds.")
+        declaration("hpexpiretime", "Returns the expiry of fields as a Unix time in milliseconds.")
             .handledBy(call -> reply(call, 1, false)));
   }
 
-  private static Command.Builder telling(String name, String summary) {
+  private static Command.Builder declaration(String name, String summary) {
     return HashCommands.onHash(name, summary)
         .since("7.4.0")
         .arity(-5)

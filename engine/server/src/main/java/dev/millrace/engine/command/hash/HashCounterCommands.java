@@ -88,7 +88,7 @@ final class HashCounterCommands implements CommandGroup {
     Database database = call.database();
     long hash = call.keyHash(1);
     long entry = HashCommands.findForWrite(call, hashes, 2, 2);
-    long before = isThere(call, entry) ? number() : 0;
+    long before = lookUpField(call, entry) ? number() : 0;
     long after = before + increment;
     if (((before ^ after) & (increment ^ after)) < 0) {
       throw OVERFLOW;
@@ -109,7 +109,7 @@ final class HashCounterCommands implements CommandGroup {
   }
 
   /** Looks up the field and, if it exists, stores its value in {@link #value}. */
-  private boolean isThere(Call call, long entry) {
+  private boolean lookUpField(Call call, long entry) {
     return entry != 0 && hashes.get(entry, call.address(2), call.length(2), value);
   }
 
@@ -131,7 +131,7 @@ final class HashCounterCommands implements CommandGroup {
     Database database = call.database();
     long hash = call.keyHash(1);
     long entry = HashCommands.findForWrite(call, hashes, 2, 2);
-    boolean exists = isThere(call, entry);
+    boolean exists = lookUpField(call, entry);
     byte[] text =
         beginSum(exists) && sum.add(call.address(3), call.length(3))
             ? sum.text()

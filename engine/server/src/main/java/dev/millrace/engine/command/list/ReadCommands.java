@@ -158,8 +158,8 @@ final class ReadCommands implements CommandGroup {
     ReplyWriter reply = call.reply();
     if (count >= 0) {
       reply.begin();
-      reply.endArray(entry == 0 ? 0 : tell(call, entry, rank, count, most));
-    } else if (entry == 0 || tell(call, entry, rank, 1, most) == 0) {
+      reply.endArray(entry == 0 ? 0 : replyWithMatches(call, entry, rank, count, most));
+    } else if (entry == 0 || replyWithMatches(call, entry, rank, 1, most) == 0) {
       reply.nullBulk();
     }
   }
@@ -180,7 +180,7 @@ final class ReadCommands implements CommandGroup {
    * @param most maximum number of elements to compare, or 0 for all
    * @return the number of indexes written
    */
-  private long tell(Call call, long entry, long rank, long count, long most) {
+  private long replyWithMatches(Call call, long entry, long rank, long count, long most) {
     boolean forward = rank > 0;
     // Long.MIN_VALUE cannot be negated; Redis 7.0 treats it as -1.
     long wanted =

@@ -54,9 +54,9 @@ public final class OnceCommand implements AutoCloseable {
   /**
    * Longer than the session lifetime, so that records never expire while their session is valid.
    */
-  private static final long NOTES_MILLIS = 2 * SESSION_MILLIS;
+  private static final long RECORDS_MILLIS = 2 * SESSION_MILLIS;
 
-  private static final long CLOCKS_DIFFER_MILLIS = TimeUnit.HOURS.toMillis(1);
+  private static final long CLOCK_SKEW_MILLIS = TimeUnit.HOURS.toMillis(1);
 
   private static final int SESSION = 2;
   private static final int SEQUENCE = 3;
@@ -157,11 +157,11 @@ public final class OnceCommand implements AutoCloseable {
       throw BAD_SEQUENCE;
     }
     long age = call.nowMillis() - session.beganMillis();
-    if (age > SESSION_MILLIS || age < -CLOCKS_DIFFER_MILLIS) {
+    if (age > SESSION_MILLIS || age < -CLOCK_SKEW_MILLIS) {
       throw new CommandError(
           "ERR session expired; the outcome of its commands is no longer recorded");
     }
-    Command command = requireSuited(call);
+    Command command = requireSupported(call);
     // Nested commands reuse the Call, so save its state. The client's request stays valid.
     Request asked = call.request();
     Client client = call.client();
@@ -174,7 +174,7 @@ public final class OnceCommand implements AutoCloseable {
     }
   }
 
-  private Command requireSuited(Call call) {
+  private Command requireSupported(Call call) {
     Command command = commandAt(call.request(), NESTED);
     String name = call.text(NESTED);
     if (command == null || command.handler() == null) {
@@ -235,12 +235,12 @@ public final class OnceCommand implements AutoCloseable {
       SessionId session) {
     ReplyWriter reply = client.reply();
     own.select(client.database());
-    byte[] known = ask("HGET", notes, Long.toString(sequence));
+    byte[] known = runRead("HGET", notes, Long.toString(sequence));
     if (known != null) {
       repeat(reply, known);
       return;
     }
-    byte[] noted = ask("HGET", notes, LAST);
+    byte[] noted = runRead("HGET", notes, LAST);
     long last = noted == null ? 0 : Long.parseLong(text(noted));
     if (sequence <= last - KEPT) {
       throw new CommandError(
@@ -294,21 +294,21 @@ public final class OnceCommand implements AutoCloseable {
   private void note(String notes, long sequence, long last, byte[] answer, SessionId session) {
     String number = Long.toString(sequence);
     if (sequence <= last) {
-      tell("HSET", notes, number, answer);
+      runWrite("HSET", notes, number, answer);
       return;
     }
-    tell("HSET", notes, number, answer, LAST, number);
+    runWrite("HSET", notes, number, answer, LAST, number);
     for (long old = Math.max(1, last - KEPT + 1); old <= Math.min(last, sequence - KEPT); old++) {
-      tell("HDEL", notes, Long.toString(old));
+      runWrite("HDEL", notes, Long.toString(old));
     }
     if (last == 0) {
-      tell("PEXPIREAT", notes, Long.toString(session.beganMillis() + NOTES_MILLIS));
+      runWrite("PEXPIREAT", notes, Long.toString(session.beganMillis() + RECORDS_MILLIS));
     }
   }
 
   /** Runs an internal read command and returns its bulk reply, or null. */
-  private byte @Nullable [] ask(String... words) {
-    byte[] reply = runOwn(Arrays.stream(words).map(OnceCommand::bytes).toArray(byte[][]::new));
+  private byte @Nullable [] runRead(String... words) {
+    byte[] reply = runInternal(Arrays.stream(words).map(OnceCommand::bytes).toArray(byte[][]::new));
     String header = text(reply).lines().findFirst().orElse("");
     if (!header.startsWith("$")) {
       throw CommandError.ofData(text(reply).substring(1).strip());
@@ -318,17 +318,17 @@ public final class OnceCommand implements AutoCloseable {
     return length < 0 ? null : Arrays.copyOfRange(reply, begin, begin + length);
   }
 
-  private void tell(String command, String key, Object... rest) {
+  private void runWrite(String command, String key, Object... rest) {
     byte[][] words = new byte[2 + rest.length][];
     words[0] = bytes(command);
     words[1] = bytes(key);
     for (int i = 0; i < rest.length; i++) {
       words[2 + i] = rest[i] instanceof byte[] given ? given : bytes(rest[i].toString());
     }
-    byte[] _ = runOwn(words);
+    byte[] _ = runInternal(words);
   }
 
-  private byte[] runOwn(byte[]... words) {
+  private byte[] runInternal(byte[]... words) {
     own.reply().protocol(2);
     buffer.clear();
     buffer.add(commands, words);

@@ -47,7 +47,7 @@ final class ScriptCalls implements AutoCloseable {
   private static final byte[] BLOCK = "block".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] GROUP = "group".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] STREAMS = "streams".getBytes(StandardCharsets.US_ASCII);
-  private static final int CALLS_PER_LOOK = 256;
+  private static final int CALLS_PER_INTERRUPT_CHECK = 256;
   private static final int BUFFER_BYTES = 16 * 1024;
 
   private final CommandLookup commands;
@@ -156,7 +156,7 @@ final class ScriptCalls implements AutoCloseable {
     Objects.requireNonNull(runner)
         .run(client, request, command, script.nowMillis, script.propagates);
     callsMade++;
-    if (callsMade % CALLS_PER_LOOK == 0) {
+    if (callsMade % CALLS_PER_INTERRUPT_CHECK == 0) {
       state.look(lua);
     }
     ReplyBuffer first = Objects.requireNonNull(reply.take(), "a command without a reply");

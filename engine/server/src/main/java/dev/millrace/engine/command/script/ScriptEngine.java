@@ -273,13 +273,13 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     if (wellEnded) {
       LuaReplies.write(lua, client.reply(), run.protocol, runs);
     } else {
-      answerError(lua, client.reply(), name, runs);
+      replyWithError(lua, client.reply(), name, runs);
     }
     LuaApi.setTop(lua, LuaState.BASE);
     collect(state);
   }
 
-  private static void answerError(long lua, ReplyWriter reply, String name, ScriptRunner runs) {
+  private static void replyWithError(long lua, ReplyWriter reply, String name, ScriptRunner runs) {
     int top = LuaApi.top(lua);
     if (LuaApi.type(lua, top) != LuaApi.TYPE_TABLE) {
       String text =

@@ -44,7 +44,7 @@ final class Shebang {
     return code;
   }
 
-  private static boolean isThere(byte[] source) {
+  private static boolean hasShebang(byte[] source) {
     return source.length >= 2 && source[0] == '#' && source[1] == '!';
   }
 
@@ -76,7 +76,7 @@ final class Shebang {
 
   /** Parses the shebang of an EVAL script. */
   static Shebang ofScript(byte[] source) {
-    if (!isThere(source)) {
+    if (!hasShebang(source)) {
       return new Shebang(null, "", source);
     }
     int end = lineEnd(source);
@@ -108,7 +108,7 @@ final class Shebang {
 
   /** Parses the shebang of a FUNCTION LOAD library. */
   static Shebang ofLibrary(byte[] source) {
-    if (!isThere(source)) {
+    if (!hasShebang(source)) {
       throw new CommandError("ERR Missing library metadata");
     }
     int end = lineEnd(source);

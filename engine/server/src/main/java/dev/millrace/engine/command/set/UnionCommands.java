@@ -36,8 +36,8 @@ final class UnionCommands implements CommandGroup {
   // Preallocated to avoid an allocation per command.
   private final MemberVisitor replyMember = this::replyMember;
   private final MemberVisitor collect = this::collect;
-  private final MemberVisitor collectOwn = this::collectOwn;
-  private final MemberVisitor takeOut = this::takeOut;
+  private final MemberVisitor collectIfInNoOther = this::collectIfInNoOther;
+  private final MemberVisitor removeMember = this::removeMember;
 
   UnionCommands(SetType sets) {
     this.sets = sets;
@@ -135,12 +135,12 @@ final class UnionCommands implements CommandGroup {
     if (lookUps / 2 <= members) {
       // Check the largest sets first, because they are the most likely to contain a member.
       sources.sort(1, false);
-      sets.forEach(first, collectOwn);
+      sets.forEach(first, collectIfInNoOther);
       return;
     }
     sets.forEach(first, collect);
     for (int i = 1; i < sources.count() && result.size() > 0; i++) {
-      forEach(sources.get(i), takeOut);
+      forEach(sources.get(i), removeMember);
     }
   }
 
@@ -154,7 +154,7 @@ final class UnionCommands implements CommandGroup {
     Objects.requireNonNull(collected).add(member);
   }
 
-  private void collectOwn(Element member) {
+  private void collectIfInNoOther(Element member) {
     for (int i = 1; i < sources.count(); i++) {
       if (sources.get(i) != 0 && sets.contains(sources.get(i), member)) {
         return;
@@ -163,7 +163,7 @@ final class UnionCommands implements CommandGroup {
     collect(member);
   }
 
-  private void takeOut(Element member) {
+  private void removeMember(Element member) {
     Objects.requireNonNull(collected).remove(member);
   }
 

@@ -85,14 +85,14 @@ final class SampleCommands implements CommandGroup {
     if (entry == 0 || count == 0) {
       call.reply().array(0);
     } else if (count < 0) {
-      repeatedly(call.reply(), entry, -count, withScores);
+      sampleWithReplacement(call.reply(), entry, -count, withScores);
     } else {
-      differently(call.reply(), entry, count, withScores);
+      sampleWithoutReplacement(call.reply(), entry, count, withScores);
     }
   }
 
   /** The reply may contain duplicates. */
-  private void repeatedly(ReplyWriter reply, long entry, long count, boolean withScores) {
+  private void sampleWithReplacement(ReplyWriter reply, long entry, long count, boolean withScores) {
     header(reply, count, withScores);
     long size = type.size(entry);
     for (long i = 0; i < count && !reply.isOverflowed(); i++) {
@@ -104,12 +104,12 @@ final class SampleCommands implements CommandGroup {
   /**
    * Replies with distinct members. As in Redis, a sample of the whole set is in descending order.
    */
-  private void differently(ReplyWriter reply, long entry, long count, boolean withScores) {
+  private void sampleWithoutReplacement(ReplyWriter reply, long entry, long count, boolean withScores) {
     long size = type.size(entry);
     long wanted = Math.min(count, size);
     header(reply, wanted, withScores);
     if (wanted > size / SPARSE) {
-      walkOver(reply, entry, size, wanted, withScores);
+      sampleByScan(reply, entry, size, wanted, withScores);
     } else {
       drawRanks(reply, entry, size, (int) wanted, withScores);
     }
@@ -119,7 +119,7 @@ final class SampleCommands implements CommandGroup {
    * Selection sampling: scans the set and picks each member with the probability that makes all
    * samples equally likely.
    */
-  private void walkOver(ReplyWriter reply, long entry, long size, long wanted, boolean withScores) {
+  private void sampleByScan(ReplyWriter reply, long entry, long size, long wanted, boolean withScores) {
     type.at(entry, size - 1, cursor);
     long left = wanted;
     for (long rank = size - 1; left > 0; rank--) {

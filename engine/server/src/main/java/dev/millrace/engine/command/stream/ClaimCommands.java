@@ -54,7 +54,7 @@ final class ClaimCommands implements CommandGroup {
           "ERR Insufficient memory, failed allocating transient memory, COUNT too high.");
 
   private static final long AUTO_COUNT = 100;
-  private static final int LOOKS_PER_CLAIM = 10;
+  private static final int ATTEMPTS_PER_CLAIM = 10;
   private static final int ID_BYTES = 16;
 
   /**
@@ -179,7 +179,7 @@ final class ClaimCommands implements CommandGroup {
       } else if (!justId) {
         deliveries = created ? 2 : StreamPending.nextDeliveries(pending);
       }
-      give(call, stream, group, pending, deliveredMillis, deliveries);
+      assignToConsumer(call, stream, group, pending, deliveredMillis, deliveries);
       StreamEffects.claimed(call, KEY, group, pending, i);
       told = true;
       written++;
@@ -239,7 +239,7 @@ final class ClaimCommands implements CommandGroup {
     groups.deletePending(stream, group, pending);
   }
 
-  private void give(
+  private void assignToConsumer(
       Call call, long stream, long group, long pending, long atMillis, long deliveries) {
     if (consumer == 0) {
       consumer =
@@ -349,7 +349,7 @@ final class ClaimCommands implements CommandGroup {
     claimed.clear();
     deleted.clear();
     long left = count;
-    long looks = count * LOOKS_PER_CLAIM;
+    long looks = count * ATTEMPTS_PER_CLAIM;
     long pending = groups.pendingFrom(stream, group, id.millis, id.sequence);
     while (looks > 0 && left > 0 && pending != 0) {
       looks--;
@@ -363,7 +363,7 @@ final class ClaimCommands implements CommandGroup {
       } else if (!isTooFresh(call, pending, minIdle)) {
         long deliveries =
             justId ? StreamPending.deliveries(pending) : StreamPending.nextDeliveries(pending);
-        give(call, stream, group, pending, call.nowMillis(), deliveries);
+        assignToConsumer(call, stream, group, pending, call.nowMillis(), deliveries);
         StreamEffects.claimed(call, KEY, group, pending);
         claimed.add(millis, sequence);
         left--;

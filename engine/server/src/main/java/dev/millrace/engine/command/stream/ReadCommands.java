@@ -222,7 +222,7 @@ final class ReadCommands implements CommandGroup {
       if (options.inGroup() && id.isMax()) {
         id.set(StreamGroup.lastMillis(group[i]), StreamGroup.lastSequence(group[i]));
       }
-      if (!history && !hasBehind(stream) && !canClaim(call, stream, group[i])) {
+      if (!history && !hasEntriesAfter(stream) && !canClaim(call, stream, group[i])) {
         if (options.inGroup() && !call.repliesAsRedis70()) {
           type.forWriting(call.database(), entry, call.keyHash(key));
           reader.attempted(call, options, key, stream, group[i]);
@@ -255,7 +255,7 @@ final class ReadCommands implements CommandGroup {
     return dueMillis <= call.nowMillis();
   }
 
-  private boolean hasBehind(long stream) {
+  private boolean hasEntriesAfter(long stream) {
     if (StreamHead.length(stream) == 0) {
       return false;
     }

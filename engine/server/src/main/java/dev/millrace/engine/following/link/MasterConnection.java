@@ -39,7 +39,7 @@ public final class MasterConnection implements AutoCloseable {
   private static final byte[] EMPTY_LINE = {'\n'};
 
   /** How often a blocked read rechecks the configured timeout. */
-  private static final int LOOK_MILLIS = 500;
+  private static final int TIMEOUT_POLL_MILLIS = 500;
 
   private final Environment environment;
   private final BlockingClient client;
@@ -77,7 +77,7 @@ public final class MasterConnection implements AutoCloseable {
         Transport.over(layer, BUFFER_BYTES)
             .on(machine)
             .withKeepAlive()
-            .withReadTimeout(() -> timeoutSeconds.getAsInt() * 1000L, LOOK_MILLIS);
+            .withReadTimeout(() -> timeoutSeconds.getAsInt() * 1000L, TIMEOUT_POLL_MILLIS);
     client = BlockingClient.connect(endpoint, transport, "the master", LIMITS);
     requests = client.requests();
     replies = client.replies();

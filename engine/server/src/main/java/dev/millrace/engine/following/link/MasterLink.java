@@ -137,7 +137,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final RdbChannel channel;
   private volatile @Nullable StreamInput stream;
   private volatile long lastIoNanos;
-  private volatile boolean heardOf;
+  private volatile boolean hasReceivedData;
   private final LinkHistory history = new LinkHistory();
   private final LinkLoss loss = new LinkLoss();
   private volatile @Nullable LinkEnds ends;
@@ -168,8 +168,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     this.master = master;
     this.follower = follower;
     this.settings = settings;
-    this.datasets = new DatasetReceiver(this, follower, this::heard);
-    this.channel = new RdbChannel(settings, this::isClosed, this::heard);
+    this.datasets = new DatasetReceiver(this, follower, this::recordActivity);
+    this.channel = new RdbChannel(settings, this::isClosed, this::recordActivity);
     this.acks = new Acknowledgements(environment, new ReplicaProgress(settings::isSynchronous));
     this.thread = environment.newThread("master-link", this);
   }
@@ -214,7 +214,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   @Override
   public long silentNanos() {
     boolean linked = state == State.CONNECTED || state == State.SYNC;
-    return linked && heardOf ? environment.nanoTime() - lastIoNanos : -1;
+    return linked && hasReceivedData ? environment.nanoTime() - lastIoNanos : -1;
   }
 
   /** The connection's endpoints, or null unless the link is connected. */
@@ -243,7 +243,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   @Override
   public long heardNanos() {
-    return heardOf ? lastIoNanos : 0;
+    return hasReceivedData ? lastIoNanos : 0;
   }
 
   /** Records a completed full sync and its auxiliary RDB fields. */
@@ -522,7 +522,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         if (n < 0) {
           return;
         }
-        heard();
+        recordActivity();
         follower.apply(this, chunk, n, () -> chunks.release(chunk));
         handedOver = true;
       } finally {
@@ -533,9 +533,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     }
   }
 
-  private void heard() {
+  private void recordActivity() {
     lastIoNanos = environment.nanoTime();
-    heardOf = true;
+    hasReceivedData = true;
   }
 
   private void acknowledgeRegularly() {
