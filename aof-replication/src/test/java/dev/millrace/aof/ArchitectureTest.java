@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The borders of this module. Think hard before you widen one: a class that must be let through is
- * more often in the wrong module.
+ * Dependency rules for this module. Think hard before relaxing one: a class that needs an exception
+ * is usually in the wrong module.
  */
 class ArchitectureTest {
   private static final JavaClasses MODULE =

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Bases that are being written. */
+/** Tests writing a new base, including failures before it is adopted. */
 class BaseDraftTest {
   @Test
   void aRewriteAndAFullSyncAtTheSameOffsetDoNotShareAFile() throws IOException {

@@ -3,9 +3,9 @@ package dev.millrace.aof;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A writer whose fsyncs, seals and ledger records are done when each call returns. */
+/** A synchronous writer: fsyncs, seals and ledger records complete before each call returns. */
 final class DirectWriter {
-  /** The writer itself, which leaves that work waiting until {@link #complete}. */
+  /** The underlying writer, which defers fsyncs and seals until {@link #complete}. */
   final LogWriter deferred;
 
   DirectWriter(SegmentedLog log) throws IOException {

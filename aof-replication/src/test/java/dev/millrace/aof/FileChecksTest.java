@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An AOF of a former base, two old segments, a base, two more segments and the open one. */
+/**
+ * Tests corruption checks on an AOF that has an old base, two old segments, the current base, two
+ * more sealed segments and the open segment.
+ */
 class FileChecksTest {
   private final TestStream stream = new TestStream(3);
   private final LogFixture fixture;
@@ -22,12 +25,12 @@ class FileChecksTest {
   private final MemoryStore store;
   private final Scrub scrub;
 
-  /** What can happen to a file. */
+  /** The ways in which a file can be lost or corrupted. */
   enum Harm {
     DELETED,
     TRUNCATED,
     OVERWRITTEN,
-    /** By the disk, so that its stamp stays. */
+    /** Bit rot: the content changes, but the file's metadata does not. */
     DECAYED
   }
 
@@ -64,7 +67,7 @@ class FileChecksTest {
     }
   }
 
-  /** Seven hours pass, and the scrub reads a few bytes at a time. */
+  /** Advances the clock by seven hours and scrubs everything a few bytes at a time. */
   private void scrubForLong() throws IOException {
     fixture.millis += TimeUnit.HOURS.toMillis(7);
     for (long read = 0; read < 2 * store.used(); read += 7) {

@@ -8,7 +8,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Which failures of a journal's step are retried. */
+/** Tests which journal failures are retried. */
 class JournalHealthTest {
   private final AtomicInteger attempts = new AtomicInteger();
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The journal in its own thread, fed by a real ring and backlog, over a disk in memory. */
+/** Tests the journal on its own thread, with a real ring and backlog and an in-memory disk. */
 class JournalTest {
   private final MemoryStore store = new MemoryStore();
   private final MemoryLedger ledger = new MemoryLedger(List.of());
@@ -106,7 +106,7 @@ class JournalTest {
   }
 
   private void drain() {
-    // The ring has one producer, so it is asked in this thread.
+    // The ring is single-producer, so poll it from this thread.
     await()
         .pollInSameThread()
         .atMost(Duration.ofSeconds(20))
@@ -324,7 +324,7 @@ class JournalTest {
       drain();
       AtomicInteger failing = new AtomicInteger(3);
       store.syncFindsNoRoom = name -> name.startsWith("stream-") && failing.getAndDecrement() > 0;
-      // With "always" the force after the batch fails, else the one at the segment's end.
+      // Under "always" the fsync after the batch fails; otherwise the fsync at the roll does.
       append(stream.next());
       control(StreamEvent.Kind.ROLL, "");
       await().pollInSameThread().until(() -> ring.flush() && durable.get() == stream.end());

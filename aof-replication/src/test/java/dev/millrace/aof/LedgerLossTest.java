@@ -28,13 +28,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The ledger's files are lost under a server at work: its log goes on, and so does the ledger. */
+/** If the ledger's files are lost at runtime, the AOF keeps working and the ledger is rebuilt. */
 @Timeout(60)
 class LedgerLossTest {
   @TempDir private Path parent = Path.of("");
   private final TestStream stream = new TestStream(12);
 
-  /** What may become of a folder that nobody has an eye on. */
+  /** The ways in which the ledger directory can be lost. */
   enum Loss {
     DELETED {
       @Override
@@ -76,7 +76,7 @@ class LedgerLossTest {
   private SegmentedLog open() throws IOException {
     return SegmentedLog.open(
         LogFixture.OPTIONS,
-        // As a replica, so that the history is one and the same over the starts.
+        // Open as a replica, so that the replication history is unchanged across restarts.
         new RecoveryTerms(false, true),
         parent.resolve("log"),
         new RespScanner(),
@@ -93,7 +93,9 @@ class LedgerLossTest {
     writer.roll(0);
   }
 
-  /** The ledger's thread mends what it finds missing, so it must not come upon half a loss. */
+  /**
+   * Waits until the ledger thread is idle, so that its repair cannot race with the file removal.
+   */
   private void awaitLastNote(SegmentedLog log) {
     long segment = log.segments().getLast().name().startOffset();
     await()

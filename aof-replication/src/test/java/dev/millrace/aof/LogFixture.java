@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
-/** A log in memory, written as the journal writes it but step by step in the test's own thread. */
+/** An in-memory AOF, written as the journal would, but step by step on the test thread. */
 final class LogFixture {
   static final LogOptions OPTIONS =
       LogOptions.DEFAULTS.withRetention(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  // Every start takes other replication IDs, as real ones do.
+  // A new seed for each start, so that it gets a new replication ID as in production.
   static final java.util.concurrent.atomic.AtomicLong SEEDS =
       new java.util.concurrent.atomic.AtomicLong();
 
@@ -56,7 +56,7 @@ final class LogFixture {
         .open();
   }
 
-  /** A log of three segments, the last open, noted by a checkpoint after every few units. */
+  /** An AOF with three segments, the last one open, and a checkpoint every few units. */
   static LogFixture threeSegments(TestStream stream) throws IOException {
     LogFixture fixture = fresh();
     for (int segment = 0; segment < 3; segment++) {
@@ -82,7 +82,7 @@ final class LogFixture {
     return log.segments().getLast().name().fileName();
   }
 
-  /** The stream as a recovered log replays it. */
+  /** The bytes that the AOF replays from the given offset. */
   static byte[] replayed(SegmentedLog log, long from) throws IOException {
     java.io.ByteArrayOutputStream all = new java.io.ByteArrayOutputStream();
     SegmentReplay.of(

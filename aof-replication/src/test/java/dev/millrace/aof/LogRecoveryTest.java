@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Every way a stop can leave the directory, and every kind of damage that no stop can cause. */
+/** Tests AOF recovery after clean and unclean shutdowns, and after corruption. */
 class LogRecoveryTest {
   static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());
 
@@ -110,7 +110,7 @@ class LogRecoveryTest {
     MemoryStore store = fixture.store.copy();
     LogFixture next = new LogFixture(store, fixture.ledger.reopened(), LogFixture.OPTIONS);
     next.write(stream.next());
-    // Its own ledger is lost: that of before stands as it was.
+    // The second run's ledger records are lost; only the first run's remain.
     SegmentedLog log = reopen(store.copy(), fixture.ledger.reopened());
     assertThat(log.recovery().end()).isEqualTo(stream.end());
     assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(stopped);
@@ -272,7 +272,7 @@ class LogRecoveryTest {
     expectLostEnd(fixture, store.copy(), segments.get(2).range().start());
     store.delete(segments.get(1).name().fileName());
     expectLostEnd(fixture, store.copy(), segments.get(1).range().start());
-    // With nothing left at all there is nothing to start with.
+    // With no segment left, startup must fail.
     store.delete(segments.get(0).name().fileName());
     assertThatThrownBy(() -> reopen(store, fixture.ledger.reopened()))
         .isInstanceOf(LogDamagedException.class)
@@ -300,7 +300,7 @@ class LogRecoveryTest {
     return Arrays.copyOf(Arrays.copyOf(whole, from), whole.length);
   }
 
-  /** It starts with what is there, says so, goes on under another ID; or refuses when told to. */
+  /** Recovery must load the rest, warn and take a new ID; or fail with aof-load-truncated no. */
   private void expectLostEnd(LogFixture fixture, MemoryStore store, long expected)
       throws IOException {
     String when = "an end at " + expected;
@@ -316,7 +316,7 @@ class LogRecoveryTest {
     assertThat(log.recovery().report())
         .anyMatch(line -> line.contains("aof-load-truncated is yes"));
     assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(expected);
-    // What takes the place of the lost bytes is not taken for them.
+    // New bytes at the same offsets must not be checked against the lost bytes' records.
     LogFixture next = new LogFixture(store.copy(), ledger.reopened(), LogFixture.OPTIONS);
     assertThat(next.log.recovery().report()).as(when).isEmpty();
     next.write(TestStream.select(1));
@@ -412,7 +412,7 @@ class LogRecoveryTest {
         .contains("somebody-elses.txt");
   }
 
-  /** What a crash leaves of a roll in versions that seal before they create the next segment. */
+  /** Simulates a crash during a roll in versions that seal before creating the next segment. */
   static void sealWithoutSuccessor(LogFixture fixture) throws IOException {
     byte[] manifest = fixture.store.get(MANIFEST);
     fixture.writer.roll(0);
@@ -497,7 +497,7 @@ class LogRecoveryTest {
   void shouldReplaceTheWholeLogOrNotAtAllWhereverTheReplacementIsInterrupted() throws IOException {
     ReplicationHistory theirs =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(9)));
-    // One that the old log reaches beyond, and one at the start of an old segment.
+    // Restart at an offset inside an old segment, and at the start of one.
     for (boolean collide : new boolean[] {false, true}) {
       for (int step = 0; ; step++) {
         TestStream old = new TestStream(2);
@@ -519,7 +519,7 @@ class LogRecoveryTest {
           assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(old.end());
           assertThat(LogFixture.replayed(log, 0)).isEqualTo(old.bytes());
         }
-        // And the start itself was complete: another one finds nothing to mend.
+        // Recovery must leave no restart files behind.
         assertThat(left.files()).noneMatch(name -> name.startsWith("restart-"));
         if (finished) {
           assertThat(replaced).isTrue();

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A log that ends where its stream parts from a master's, and what becomes of the rest. */
+/** Tests rolling the AOF back to the divergence point and saving the discarded writes. */
 class LogRollbackTest {
   private static final int BASE_BYTES = 600;
 
   private final TestStream stream = new TestStream(7);
 
-  /** Three segments; bases begin the second and the third, of which only the newer is kept. */
+  /** Three segments, with a base at the start of the second and of the third. */
   private LogFixture written(int basesKept) throws IOException {
     LogOptions options = LogFixture.OPTIONS.withBasesKept(basesKept);
     LogFixture fixture = new LogFixture(new MemoryStore(), new MemoryLedger(List.of()), options);
@@ -60,7 +60,7 @@ class LogRollbackTest {
     }
   }
 
-  /** The bytes that were given up, put together again from the files that keep them. */
+  /** The discarded writes, reassembled from the cut files. */
   private static byte[] givenUp(MemoryStore store) {
     List<CutName> cuts = new ArrayList<>();
     store.files().forEach(name -> CutName.parse(name).ifPresent(cuts::add));
@@ -74,7 +74,7 @@ class LogRollbackTest {
     return all.toByteArray();
   }
 
-  /** In the midst of the last segment, in one before it, and where one begins. */
+  /** Covers divergence points inside and at the start of the last two segments. */
   @ParameterizedTest
   @ValueSource(strings = {"last", "middle", "start of last", "start of middle"})
   void theLogShouldEndAtTheForkAndKeepTheRestApart(String where) throws IOException {
@@ -100,7 +100,7 @@ class LogRollbackTest {
     assertThat(fixture.log.bases()).allMatch(base -> base.offset() <= fork.offset());
     assertThat(fixture.log.history().idIsOwn()).isFalse();
 
-    // It goes on with other bytes, and a start finds both parts whole.
+    // Append the new master's writes; a restart must recover both the old and the new bytes.
     TestStream masters = new TestStream(8);
     DirectWriter writer = new DirectWriter(fixture.log);
     writer.write(ByteBuffer.wrap(masters.add(TestStream.select(0))));
@@ -125,7 +125,7 @@ class LogRollbackTest {
     LogFixture fixture = written(1);
     stop(fixture);
     ForkPoint fork = forkIn(fixture, stream.end() - 200);
-    // Neither where there is none for the copy, nor where there is none beside it.
+    // First no space for the copy, then space for the copy but no headroom.
     for (long room : new long[] {1, 10_000}) {
       fixture.store.setCapacity(fixture.store.used() + room);
       assertThatThrownBy(() -> new LogCut(fixture.log, fork)).isInstanceOf(IOException.class);
@@ -138,7 +138,7 @@ class LogRollbackTest {
     assertThat(givenUp(fixture.store)).isEmpty();
   }
 
-  /** Before every single operation on the disk, many times each with other losses. */
+  /** Cuts the power before every disk operation, several times each with different data loss. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})
   void l5_aPowerCutShouldLeaveTheLogBeforeOrAfterTheRollback(int seed) throws IOException {

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Zeros in the end of the AOF that no checksum of the ledger covers. */
+/** Tests zeroed sectors in the AOF tail, which no ledger checksum covers yet. */
 class LostSectorTest {
 
   private static final byte[] LONG_SET = TestStream.command("SET", "k", "v".repeat(2000));

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A log without a disk: real files in memory, and no more of them than replicas need. */
+/** Tests the diskless AOF, whose memfd files are retained only while replicas need them. */
 class MemoryFileStoreTest {
   private final TestStream stream = new TestStream(3);
   private long millis = 1_000_000;

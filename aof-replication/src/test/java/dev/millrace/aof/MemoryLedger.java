@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** A ledger in memory: a power cut keeps what was forced and some of what followed. */
+/** An in-memory ledger. A power cut keeps the fsynced records and a random prefix of the rest. */
 class MemoryLedger implements Ledger {
   private final List<LedgerRecord> before;
   private final List<LedgerRecord> all;
@@ -22,7 +22,7 @@ class MemoryLedger implements Ledger {
     this.forced = all.size();
   }
 
-  /** A source of this ledger, and of an empty one when a fresh one is asked for. */
+  /** A source that returns this ledger, or an empty one if a fresh ledger is requested. */
   Source source() {
     return fresh -> fresh ? new MemoryLedger(List.of()) : this;
   }
@@ -59,7 +59,7 @@ class MemoryLedger implements Ledger {
 
   @Override
   public void append(LedgerRecord record) {
-    // Through the codec, so that every test is one of the codec too.
+    // Round-trip through the codec, so that every test also exercises it.
     LedgerRecord read = LedgerCodec.decode(java.nio.ByteBuffer.wrap(LedgerCodec.encode(record)));
     if (!record.equals(read)) {
       throw new AssertionError(record + " was read back as " + read);

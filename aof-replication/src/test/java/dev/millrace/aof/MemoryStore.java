@@ -26,21 +26,23 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory with a fault model. What was not forced may be lost in a power cut, in any
- * combination: every page of every unforced write by itself, every unforced change of the directory
- * by itself, and a lost page inside a file that has grown reads as zeros. It can be full, and it
- * can fail; a force that fails for want of room has lost what it was to force. For tests of one
- * thread at a time.
+ * An in-memory disk with a fault model. A power cut may independently lose each page of each
+ * unsynced write and each unsynced directory change; a lost page inside a file that has grown reads
+ * as zeros. The disk can fill up or fail, and an fsync that fails with ENOSPC drops the dirty
+ * pages. For use by one thread at a time.
  */
 final class MemoryStore implements SegmentStore {
   private static final int PAGE = 512;
 
-  /** Called before every change, with what it is; a test throws from here to crash. */
+  /** Called before each modifying operation. A test throws from here to simulate a crash. */
   interface Observer {
     void before(String operation) throws IOException;
   }
 
-  /** A crash, so that nothing in between mistakes it for an I/O error. */
+  /**
+   * A simulated crash. It is an Error so that the code under test cannot handle it as an I/O
+   * failure.
+   */
   static final class PowerCut extends Error {
     private static final long serialVersionUID = 1L;
   }
@@ -51,7 +53,7 @@ final class MemoryStore implements SegmentStore {
     private final List<Write> unforced = new ArrayList<>();
   }
 
-  /** Bytes at a position; without bytes, a cut to that length. */
+  /** A write at a position, or a truncation to that length if {@code bytes} is null. */
   private static final class Write {
     private final int position;
     private final byte @Nullable [] bytes;
@@ -81,7 +83,7 @@ final class MemoryStore implements SegmentStore {
   Observer observer = operation -> {};
   Predicate<String> syncFails = name -> false;
 
-  /** Whether a force of this file finds no room, as on a volume that finds it only then. */
+  /** Selects files whose fsync fails with ENOSPC, as on a volume that allocates space late. */
   Predicate<String> syncFindsNoRoom = name -> false;
 
   int syncs;
@@ -98,7 +100,7 @@ final class MemoryStore implements SegmentStore {
     return openFiles;
   }
 
-  /** The disk as a power cut may leave it. */
+  /** Returns one possible state of the disk after a power cut. */
   MemoryStore afterPowerCut(RandomGenerator chance) {
     MemoryStore left = new MemoryStore();
     Map<String, Inode> survived = new TreeMap<>(forcedNames);
@@ -141,7 +143,7 @@ final class MemoryStore implements SegmentStore {
     return content;
   }
 
-  /** The disk as a killed process leaves it: everything that was written is there. */
+  /** Returns the disk as after a process kill: all writes survive. */
   MemoryStore copy() {
     MemoryStore copy = new MemoryStore();
     names.forEach((name, inode) -> copy.put(name, inode.content));
@@ -180,7 +182,7 @@ final class MemoryStore implements SegmentStore {
     return inode == null ? null : new FileStamp(inode.content.length, inode);
   }
 
-  /** Flips a bit as a failing disk does: without changing the file's stamp. */
+  /** Simulates bit rot: flips a bit without changing the file's {@link FileStamp}. */
   void decay(String name, int position) {
     Check.present(names.get(name), name).content[position] ^= 4;
   }
@@ -314,7 +316,7 @@ final class MemoryStore implements SegmentStore {
         throw new IOException("Input/output error");
       }
       if (syncFindsNoRoom.test(name)) {
-        // As Linux does: the pages count as clean from now on, and the next force succeeds.
+        // As on Linux, the pages are now marked clean and the next fsync succeeds.
         inode.unforced.clear();
         throw new DiskFullException("no room for " + name, new IOException("full"));
       }

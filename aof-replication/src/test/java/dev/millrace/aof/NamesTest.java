@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** File names and the manifest: their text is a format that never changes. */
+/** Tests the formats of file names and the manifest, which must never change. */
 class NamesTest {
   @Test
   void shouldNameSegmentsByTwentyDigits() {

@@ -19,9 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Cuts the power before every single operation on the disk, many times each with other losses, and
- * starts again from what is left: it must start unaided, keep all that was durable, and invent
- * nothing.
+ * Cuts the power before every disk operation, several times each with different data loss. Recovery
+ * must succeed without manual repair, keep all durable data, and contain only bytes that were
+ * written.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class PowerCutTest {
@@ -54,7 +54,7 @@ class PowerCutTest {
     fixture.store.syncFindsNoRoom = name -> true;
     assertThatThrownBy(fixture.writer::sync).isInstanceOf(DiskFullException.class);
     fixture.store.syncFindsNoRoom = name -> false;
-    // The page cache still has all of it, and so has the file for whoever reads it.
+    // The data is still in the page cache, so the file appears complete.
     SegmentedLog found =
         LogFixture.open(fixture.store, fixture.ledger.reopened(), LogFixture.OPTIONS);
     assertThat(LogFixture.replayed(found, 0)).isEqualTo(units.bytes());
@@ -79,7 +79,7 @@ class PowerCutTest {
   /** When the fsyncs and seals that the writer requests are done. */
   private enum Syncing {
     AT_ONCE,
-    /** As on a slow disk: the writer has gone on meanwhile, often by several segments. */
+    /** As on a slow disk: the writer runs ahead, often by several segments. */
     LATE
   }
 
@@ -124,7 +124,7 @@ class PowerCutTest {
         durable[0] = fixture.log.durableOffset();
         if (random.nextBoolean()) {
           adoptBase(fixture, BASE_BYTES);
-          // A second one of the same offset takes the place of the first.
+          // A second base at the same offset replaces the first.
           adoptBase(fixture, OTHER_BASE_BYTES);
         }
         fixture.write(stream.add(TestStream.select(0)));
@@ -174,7 +174,7 @@ class PowerCutTest {
     if (recovery.base() != null) {
       assertThat(recovery.base().bytes()).as(when).isIn((long) BASE_BYTES, (long) OTHER_BASE_BYTES);
     }
-    // What it left on the disk is forced: a second cut at once changes nothing.
+    // Recovery fsyncs its result, so an immediate second power cut changes nothing.
     MemoryStore again = state.store().afterPowerCut(new SplittableRandom(seed));
     MemoryLedger ledger = state.ledger().afterPowerCut(new SplittableRandom(seed));
     SegmentedLog second = LogFixture.open(again, ledger.reopened(), LogFixture.OPTIONS);
@@ -183,7 +183,7 @@ class PowerCutTest {
     checkSecondLife(again, ledger.reopened(), from, when, seed);
   }
 
-  /** New bytes take the place of those that were cut, and nothing old speaks against them. */
+  /** Checks that writes after recovery survive and do not conflict with stale ledger records. */
   private void checkSecondLife(
       MemoryStore store, MemoryLedger ledger, long from, String when, long seed)
       throws IOException {

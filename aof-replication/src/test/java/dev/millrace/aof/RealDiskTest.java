@@ -34,7 +34,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The log on a real directory with its ledger in Chronicle Queue, and a stock Redis opening it. */
+/**
+ * Tests the AOF in a real directory with a Chronicle Queue ledger, and that stock Redis loads it.
+ */
 @Tag("server")
 class RealDiskTest {
   @TempDir private Path parent = Path.of("");
@@ -47,7 +49,7 @@ class RealDiskTest {
   private SegmentedLog open() throws IOException {
     return SegmentedLog.open(
         LogFixture.OPTIONS,
-        // As a replica, so that the history is one and the same over the starts.
+        // Open as a replica, so that the replication history is unchanged across restarts.
         new RecoveryTerms(false, true),
         directory(),
         new RespScanner(),
@@ -192,7 +194,8 @@ class RealDiskTest {
 
   @Test
   void shouldDoWithoutWhatAFileSystemHasNot() throws IOException {
-    // This one forces no directories and tells of no room, as some of networks and of users do.
+    // Like some network and FUSE file systems, /proc has no directory fsync and reports no
+    // capacity.
     FileSegmentStore odd = FileSegmentStore.existing(Path.of("/proc"));
     odd.syncDirectory();
     assertThat(odd.usableBytes()).isEqualTo(Long.MAX_VALUE);
@@ -251,7 +254,7 @@ class RealDiskTest {
     assertThat(expected).isBetween(10, 60);
   }
 
-  /** Starts a redis-server on a copy of the directory, asks one thing, and stops it. */
+  /** Starts redis-server on a copy of the directory, runs one command, and stops it. */
   private String askRedis(String... question) throws Exception {
     Path redis = Files.createTempDirectory(parent, "redis");
     Path copy = Files.createDirectory(redis.resolve("appendonlydir"));

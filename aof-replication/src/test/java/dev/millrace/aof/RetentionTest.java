@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What may be deleted, what must stay, and what must not be served. */
+/** Tests which files retention deletes and keeps, and that corrupt segments are not served. */
 class RetentionTest {
   private static final LogOptions NOTHING_KEPT = LogOptions.DEFAULTS.withRetention(0, 0);
 
@@ -119,7 +119,7 @@ class RetentionTest {
     assertThat(kept)
         .extracting(BaseInfo::offset)
         .containsExactly(stream.end(), stream.end() / 3 * 2);
-    // Older segments go first, then the base, then those that only it needed.
+    // Deletion order: older segments, then the old base, then the segments only that base needed.
     long sinceFormer = stream.end() / 3 + kept.getLast().bytes();
     fixture.log.configure(fixture.log.options().withRetention(sinceFormer, Long.MAX_VALUE));
     fixture.log.retire();

@@ -294,7 +294,7 @@ class SegmentCompressionTest {
   @Test
   void l5_filesThatAnOlderReleaseLeftFromAnotherHistoryAreRemoved() throws IOException {
     compressedHistory(SMALL);
-    // As after its full sync, which by chance begins where the old files end.
+    // Simulates an older release's full sync that happens to start where the old files end.
     ledger.append(new LedgerRecord.Restarted(log.bases().getFirst().offset(), 0));
     ledger.sync();
     MemoryStore disk = store.copy();

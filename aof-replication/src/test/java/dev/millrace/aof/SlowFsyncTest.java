@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A journal whose second thread runs only when the test lets it, as if each fsync took forever. */
+/** Simulates very slow fsyncs: the journal's sync thread runs only when the test allows it. */
 class SlowFsyncTest {
   private static final long SECOND_NANOS = 1_000_000_000L;
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Opening an AOF on a volume that has no space for the writes of a start. */
+/** Tests opening an AOF on a volume that has no space for the writes done at startup. */
 class StartOnFullDiskTest {
   private final TestStream stream = new TestStream(1);
 
@@ -50,11 +50,11 @@ class StartOnFullDiskTest {
     }
   }
 
-  /** Twice, for the first time leaves it as full; and once there is room it goes on. */
+  /** Opens the AOF twice on the full disk, then checks that writes resume once there is space. */
   private static void expectToBeOpenedOnAFullDisk(MemoryStore store, MemoryLedger first)
       throws IOException {
     MemoryLedger ledger = first;
-    // It would make room, and an empty file takes none.
+    // Delete the temporary manifest first, or startup would gain space by deleting it.
     store.delete("temp_" + MANIFEST);
     store.setCapacity(store.used() + 1);
     long end = -1;

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
-/** A stream of commands from a seed: all its bytes, and every offset where a unit ends. */
+/** A seeded random command stream that records its bytes and unit boundaries. */
 final class TestStream {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final TreeSet<Long> boundaries = new TreeSet<>();
@@ -36,7 +36,7 @@ final class TestStream {
     return command("PING", "crc32c:%08x".formatted(crc.getValue()));
   }
 
-  /** A SET of more than a page, after its proof. Every other value consists of zeros. */
+  /** A SET larger than a page, preceded by its checksum. Half of the values are all zeros. */
   byte[] nextLong() {
     String value = (random.nextBoolean() ? "v" : "\0").repeat(random.nextInt(4100, 6000));
     byte[] set = command("SET", "long", value);
@@ -52,7 +52,7 @@ final class TestStream {
     return unit;
   }
 
-  /** A SET, or now and then a transaction of two. */
+  /** A SET, or occasionally a transaction of two commands. */
   byte[] next() {
     number++;
     String value = "v".repeat(random.nextInt(0, 120)) + number;

@@ -26,7 +26,7 @@ class AdaptiveWaitStrategyTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 8})
   void shouldNotMissAWakeUpHoweverOftenItSleeps(int processors) throws Exception {
-    // A ping-pong without deadlines: one missed wake-up would stop it for ever.
+    // Ping-pong without deadlines: a single missed wake-up would hang the test.
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM, processors);
     AtomicLong turn = new AtomicLong();
     long rounds = 5000;

@@ -8,7 +8,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** The borders of this module. Think hard about layering before adding to an allow-list. */
+/** Dependency rules for this module. Think hard about layering before adding to an allow-list. */
 @AnalyzeClasses(packages = "dev.millrace", importOptions = ImportOption.DoNotIncludeTests.class)
 class BacklogArchitectureTest {
   @ArchTest

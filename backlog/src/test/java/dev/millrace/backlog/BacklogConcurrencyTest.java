@@ -19,16 +19,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A writer and several readers at once; every byte that is read is compared. */
+/** Runs one writer and several readers concurrently, and verifies every byte read. */
 @Timeout(60)
 class BacklogConcurrencyTest {
   private static final int BLOCK = 4096;
   private static final long TOTAL = 3_000_000;
 
-  /** The stream of this test, long enough to be copied from anywhere. */
+  /** The expected content of the whole stream. */
   private static final byte[] STREAM = stream();
 
-  /** What the first thread that failed threw: the others end then. */
+  /** The first failure in any thread. Once it is set, the other threads stop. */
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
 
   private final long seed = Long.getLong("millrace.seed", 1);
@@ -77,8 +77,8 @@ class BacklogConcurrencyTest {
     });
   }
 
-  /** Waits a moment, in a loop that must end when another thread has failed or all is too late. */
-  @SuppressWarnings("ThreadPriorityCheck") // lets the others run on a machine with few processors
+  /** Yields in a wait loop. Throws if another thread has failed or the test has timed out. */
+  @SuppressWarnings("ThreadPriorityCheck") // lets other threads run on a machine with few cores
   private void pause() {
     if (failure.get() != null || Thread.currentThread().isInterrupted()) {
       throw new IllegalStateException("ended, since another thread failed or time is up");
@@ -99,7 +99,7 @@ class BacklogConcurrencyTest {
       if (random.nextInt(4) != 0) {
         backlog.publish();
       }
-      // Holds come and go meanwhile, and one append may overshoot.
+      // Holds are acquired and released concurrently, and one append may overshoot.
       assertThat(backlog.held().lengthBytes()).isLessThanOrEqualTo(backlog.limitBytes() + 3000);
       if (!backlog.hasRoom(3000)) {
         backlog.publish();
@@ -109,7 +109,7 @@ class BacklogConcurrencyTest {
     return backlog.appendedOffset();
   }
 
-  /** Like the journal: a hold behind the reader, so it never falls behind. */
+  /** Reads like the journal: a trailing hold keeps unread bytes from being trimmed. */
   private long follow(Backlog backlog, BacklogReader reader, Hold hold, SplittableRandom random) {
     while (reader.offset() < TOTAL) {
       try (BlockSlice slice = reader.next(1 + random.nextInt(6000))) {
@@ -126,7 +126,7 @@ class BacklogConcurrencyTest {
     return reader.offset();
   }
 
-  /** Like the feeder: another thread reads the slices and lets them go; skips what it missed. */
+  /** Reads like the feeder: passes slices to another thread to release, and skips trimmed bytes. */
   private long handOn(
       Backlog backlog,
       BacklogReader first,
@@ -172,7 +172,7 @@ class BacklogConcurrencyTest {
     return end;
   }
 
-  /** Opens readers all over, most of them where the trimming goes on. */
+  /** Repeatedly opens readers near the start of the backlog, to race with trimming. */
   private long reopen(Backlog backlog, SplittableRandom random) {
     while (backlog.publishedOffset() < TOTAL) {
       pause();

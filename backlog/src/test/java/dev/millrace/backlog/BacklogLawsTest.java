@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The laws this module keeps, each by name. */
+/** Tests the laws (L2, L3, L7) that this module enforces. */
 class BacklogLawsTest {
   private static final int BLOCK = 4096;
 
@@ -89,7 +89,7 @@ class BacklogLawsTest {
         }
       }
       slice.release();
-      // Once released it comes back into use.
+      // Once released, the block is reused.
       backlog.retain(2 * BLOCK);
       boolean reused = false;
       for (int i = 0; i < 5; i++) {
@@ -164,14 +164,14 @@ class BacklogLawsTest {
       BacklogReader reader = requireNonNull(backlog.openReader(0));
       while (backlog.hasRoom(BLOCK)) {
         BacklogTest.fill(backlog, BLOCK);
-        // Publishing would trim at once what is not retained.
+        // Without retention, publishing would trim the block immediately.
         backlog.retain(2 * BLOCK);
         backlog.publish();
         slices.add(requireNonNull(reader.next(BLOCK)));
         backlog.retain(0);
         assertThat(slices.size()).as("never stopped").isLessThan(50);
       }
-      // What is read after trimming: the limit and the one that crossed it; plus the window.
+      // Trimmed blocks that are still referenced (the limit plus one block), plus the window.
       assertThat(backlog.memoryBytes()).isLessThanOrEqualTo(2 * backlog.limitBytes());
       reader.close();
       slices.forEach(BlockSlice::release);

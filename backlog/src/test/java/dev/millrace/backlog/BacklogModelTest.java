@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random operations on a backlog, in one thread, beside a model that knows what must be held; after
- * every step the laws are checked, and at the end all memory is back.
+ * Single-threaded model test with random backlog operations. Checks the laws after every step, and
+ * that all memory is freed at the end.
  */
 class BacklogModelTest {
   private static final int BLOCK = 4096;
@@ -96,7 +96,7 @@ class BacklogModelTest {
     private void publish() {
       backlog.publish();
       published = backlog.appendedOffset();
-      // Whatever is below was allowed to go at some time and may be gone.
+      // Bytes below this offset have been eligible for trimming and may be gone.
       retainedFrom = Math.max(retainedFrom, published - retain);
     }
 
@@ -184,7 +184,7 @@ class BacklogModelTest {
       }
       for (BlockSlice slice : slices) {
         ByteBuffer bytes = slice.buffer();
-        // The ends and one inside tell a block that was used again.
+        // Checking both ends and one random byte is enough to detect a reused block.
         for (int i : new int[] {0, random.nextInt(bytes.limit()), bytes.limit() - 1}) {
           assertThat(bytes.get(i)).isEqualTo(BacklogTest.pattern(slice.offset() + i));
         }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a backlog promises to its writer and to a reader, step by step. */
+/** Single-threaded tests of the backlog's writer and reader contracts. */
 class BacklogTest {
   private static final int BLOCK = 4096;
 
@@ -146,7 +146,7 @@ class BacklogTest {
         BacklogReader reader = requireNonNull(backlog.openReader(0))) {
       fill(backlog, 10);
       backlog.publish();
-      requireNonNull(reader.next(5)).release(); // now it stands in block 0
+      requireNonNull(reader.next(5)).release(); // the reader now references block 0
       fill(backlog, 5 * BLOCK);
       backlog.publish();
 
@@ -198,7 +198,7 @@ class BacklogTest {
     try (Backlog backlog = new Backlog(0, 4 * BLOCK, BLOCK, 20 * BLOCK);
         Hold hold = backlog.hold(0)) {
       long allocated = Long.MAX_VALUE;
-      // The first rounds compile and load; a later one must be free of allocation altogether.
+      // Early rounds include class loading and JIT warm-up; a later round must not allocate.
       for (int round = 0; round < 50 && allocated != 0; round++) {
         long before = threads.getCurrentThreadAllocatedBytes();
         for (int i = 0; i < 10_000; i++) {
@@ -273,7 +273,7 @@ class BacklogTest {
         for (int i = 0; i < shown.remaining(); i++) {
           assertThat(shown.get(shown.position() + i)).isEqualTo(pattern(offset + i));
         }
-        // Not all of it: what is left is shown again.
+        // Consume only part of it; the next peek returns the rest.
         reader.advance(Math.max(1, shown.remaining() - 100));
       }
       assertThat(reader.peek(1, Long.MAX_VALUE)).isNull();
@@ -337,7 +337,7 @@ class BacklogTest {
     assertThatThrownBy(() -> new Backlog(0, -1, BLOCK, 0)).hasMessageContaining("cannot retain");
   }
 
-  /** The byte that every test's stream has at an offset. */
+  /** The expected stream byte at an offset. */
   static byte pattern(long offset) {
     return (byte) ((offset * 0x9E3779B97F4A7C15L) >>> 56);
   }

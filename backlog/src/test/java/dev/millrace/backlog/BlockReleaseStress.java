@@ -9,7 +9,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** The last release of a slice, against the writer that waits for it. */
+/** Races the last release of a slice against the writer reclaiming its block. */
 @JCStressTest
 @Outcome(id = "1, 0", expect = Expect.ACCEPTABLE, desc = "Still read: the block stays retired.")
 @Outcome(id = "1, 1", expect = Expect.ACCEPTABLE, desc = "Released first: the block is reclaimed.")
@@ -18,21 +18,21 @@ import org.openjdk.jcstress.infra.results.II_Result;
 public class BlockReleaseStress {
   private final Block block = new Block(4096);
 
-  /** A block with ones, the backlog's reference and that of a slice. */
+  /** Starts with a block that contains 1 and is referenced by the backlog and one slice. */
   public BlockReleaseStress() {
     BlockMemory.ALL.set(ValueLayout.JAVA_INT_UNALIGNED, block.address(), 1);
     block.begin(1);
     block.retain();
   }
 
-  /** Reads, then lets go. */
+  /** Reads the block, then releases it. */
   @Actor
   public void reader(II_Result result) {
     result.r1 = BlockMemory.ALL.get(ValueLayout.JAVA_INT_UNALIGNED, block.address());
     block.release();
   }
 
-  /** Overwrites once nobody reads. */
+  /** Overwrites the block if no reader references it. */
   @Actor
   public void writer(II_Result result) {
     if (block.tryReclaim()) {
@@ -42,7 +42,7 @@ public class BlockReleaseStress {
     }
   }
 
-  /** Gives the memory back. */
+  /** Frees the memory. */
   @Arbiter
   public void end() {
     block.abandon();

@@ -9,7 +9,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** A reader that found a block in the index, against the writer that uses the block again. */
+/** Races a reader that found a block in the index against the writer reusing that block. */
 @JCStressTest
 @Outcome(id = "-1, -1", expect = Expect.ACCEPTABLE, desc = "Gone: the reader falls behind.")
 @Outcome(id = "1, 1", expect = Expect.ACCEPTABLE, desc = "Retained in time: it stays as it is.")
@@ -18,13 +18,13 @@ import org.openjdk.jcstress.infra.results.II_Result;
 public class BlockReuseStress {
   private final Block block = new Block(4096);
 
-  /** The block stands for number 1 and has ones. */
+  /** Starts as block number 1, containing the value 1. */
   public BlockReuseStress() {
     write(1);
     block.begin(1);
   }
 
-  /** Reclaims, overwrites, and lets it stand for number 2. */
+  /** Reclaims the block, overwrites it and reuses it as block number 2. */
   @Actor
   public void writer() {
     if (block.tryReclaim()) {
@@ -33,7 +33,7 @@ public class BlockReuseStress {
     }
   }
 
-  /** Looks for number 1. */
+  /** Tries to retain and read block number 1. */
   @Actor
   public void reader(II_Result result) {
     if (block.tryRetain(1)) {
@@ -46,7 +46,7 @@ public class BlockReuseStress {
     }
   }
 
-  /** Gives the memory back. */
+  /** Frees the memory. */
   @Arbiter
   public void end() {
     block.abandon();

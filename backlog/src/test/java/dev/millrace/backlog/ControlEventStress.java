@@ -8,9 +8,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/**
- * Control events through a ring with a single entry: whole, in order, the second from the queue.
- */
+/** Control events must pass a one-slot ring intact and in order, also via the overflow queue. */
 @JCStressTest
 @Outcome(id = "0, 0", expect = Expect.ACCEPTABLE, desc = "Nothing came yet.")
 @Outcome(id = "0, 11", expect = Expect.ACCEPTABLE, desc = "The first came between two looks.")
@@ -27,7 +25,7 @@ public class ControlEventStress {
       new StreamRing(Environment.SYSTEM, 1, (thread, event, failure) -> {});
   private final EventPoller<StreamEvent> poller = ring.addPoller();
 
-  /** Publishes three: room that comes between must go to the second, not to the third. */
+  /** Publishes three events. A slot freed in between must go to the second, not the third. */
   @Actor
   public void executor() {
     ring.tryPublishControl(StreamEvent.Kind.ROLL, 10, 1, ONE);
@@ -35,7 +33,7 @@ public class ControlEventStress {
     ring.tryPublishControl(StreamEvent.Kind.ROLL, 30, 3, THREE);
   }
 
-  /** Looks twice. */
+  /** Polls twice. */
   @Actor
   public void consumer(II_Result result) {
     result.r1 = poll();

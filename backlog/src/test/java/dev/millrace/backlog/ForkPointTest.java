@@ -18,7 +18,7 @@ class ForkPointTest {
   private static final ReplicationId C = new ReplicationId("c".repeat(40));
   private static final ReplicationId D = new ReplicationId("d".repeat(40));
 
-  /** Of all seeds together. */
+  /** Total number of steps across all seeds. */
   private static final int STEPS = 18_000;
 
   private static ReplicationHistory own(ReplicationId id, Earlier... earlier) {
@@ -70,7 +70,7 @@ class ForkPointTest {
         .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(D, 30)), false));
   }
 
-  /** A server as far as histories go: each write is a number that no other write has. */
+  /** Models a server's replication history. Each write is a unique number. */
   private static final class Node {
     private long[] stream = {};
     private ReplicationHistory history;
@@ -92,7 +92,9 @@ class ForkPointTest {
       stream[stream.length - 1] = number;
     }
 
-    /** Follows as the wire allows: goes back to the fork, then continues, or copies everything. */
+    /**
+     * Replicates from the master: a rollback and partial resync if possible, otherwise a full sync.
+     */
     void follow(Node master, int bytes) {
       ForkPoint fork = ForkPoint.of(history, end(), master.history, master.end());
       if (fork == null) {
@@ -114,7 +116,7 @@ class ForkPointTest {
     return differs < 0 ? one.end() : differs;
   }
 
-  /** Fewer steps than IDs are remembered: what is forgotten makes the fork earlier, never later. */
+  /** Exact while all IDs are retained. Evicted IDs may only move the divergence point earlier. */
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
   void l5_theForkShouldBeTheEndOfWhatTwoServersShareWhateverHappenedToThem(int steps) {
@@ -140,7 +142,7 @@ class ForkPointTest {
         Node node = nodes.get(random.nextInt(nodes.size()));
         Node other = nodes.get(random.nextInt(nodes.size()));
         switch (random.nextInt(6)) {
-          // A start as a master, or a promotion; sometimes the end of the log is lost.
+          // A restart as master, or a promotion; sometimes the tail of the AOF is lost.
           case 0 -> {
             int lost = random.nextInt(3) == 0 ? random.nextInt(4) : 0;
             node.keep(Math.max(0, node.end() - lost));

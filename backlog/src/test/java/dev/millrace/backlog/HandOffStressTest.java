@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A short pass of the jcstress tests of this package. For a long one, with this module's test class
- * path: {@code java -cp … org.openjdk.jcstress.Main -m default -t dev.millrace.backlog}.
+ * A short run of this package's jcstress tests. For a long run, use this module's test class path
+ * with {@code java -cp … org.openjdk.jcstress.Main -m default -t dev.millrace.backlog}.
  */
 @Tag("long")
 class HandOffStressTest {

@@ -9,7 +9,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** L3: taking a hold against trimming what it would hold. */
+/** L3: races acquiring a hold against trimming the same block. */
 @JCStressTest
 @Outcome(id = "1, 1", expect = Expect.ACCEPTABLE, desc = "Held, and there.")
 @Outcome(id = "0, 0", expect = Expect.ACCEPTABLE, desc = "Trimmed first: the hold is refused.")
@@ -22,26 +22,26 @@ public class HoldStress {
   private final Backlog backlog = new Backlog(0, 8192, 4096, 16384);
   private @Nullable Hold hold;
 
-  /** One whole block, which is retained for now. */
+  /** Starts with one full, retained block. */
   public HoldStress() {
     backlog.append(BLOCK, 0, BLOCK.length);
     backlog.publish();
     backlog.handOver();
   }
 
-  /** Nothing is to be retained any more. */
+  /** Sets retention to zero, which trims the block. */
   @Actor
   public void writer() {
     backlog.retain(0);
   }
 
-  /** Wants it kept. */
+  /** Tries to hold the block. */
   @Actor
   public void holder() {
     hold = backlog.tryHold(0);
   }
 
-  /** Looks whether it is there, and gives the memory back. */
+  /** Checks whether the block is still readable, then frees the memory. */
   @Arbiter
   public void end(II_Result result) {
     result.r1 = hold == null ? 0 : 1;

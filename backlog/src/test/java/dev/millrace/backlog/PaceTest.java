@@ -44,7 +44,7 @@ class PaceTest {
     assertThat(waiting.sleepers()).isZero();
     ring.publish(ring.next());
     ring.publish(ring.next());
-    // After the nap it takes all there is, naps for the next, and then can be woken.
+    // After the nap the waiter consumes both events, naps again, then sleeps until signalled.
     await().until(() -> waiting.sleepers() == 1);
     assertThat(reached).hasValue(1);
     assertThat(tookNanos.get()).isGreaterThan(SECOND / 20);
@@ -96,11 +96,11 @@ class PaceTest {
             throw new IllegalStateException(e);
           }
         });
-    pace.hurry(); // nobody has come yet
+    pace.hurry(); // no waiter yet
     waiter.start();
     await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
     pace.hurry();
-    // Whether it is published before or after that.
+    // The nap ends even though nothing has been published yet.
     await().until(() -> waiting.sleepers() == 1);
     ring.publish(ring.next());
     waiter.join();

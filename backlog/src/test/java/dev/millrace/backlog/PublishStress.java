@@ -12,9 +12,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/**
- * Hand-off writer to reader: eight bytes, four on each side of a block's end, published at once.
- */
+/** Eight bytes that straddle a block boundary must become visible to the reader atomically. */
 @JCStressTest
 @Outcome(id = "-1, -1", expect = Expect.ACCEPTABLE, desc = "Nothing was published yet.")
 @Outcome(id = "-1, 16843009", expect = Expect.ACCEPTABLE, desc = "Published between two looks.")
@@ -34,14 +32,14 @@ public class PublishStress {
     backlog.publish();
   }
 
-  /** Looks twice. */
+  /** Reads twice. */
   @Actor
   public void reader(II_Result result) {
     result.r1 = value(reader.next(4));
     result.r2 = value(reader.next(4));
   }
 
-  /** Gives the memory back. */
+  /** Frees the memory. */
   @Arbiter
   public void end() {
     reader.close();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 class StreamRingTest {
   private final List<String> failures = Collections.synchronizedList(new ArrayList<>());
 
-  /** A consumer that writes down what it sees; it can be held up at the first event. */
+  /** A consumer that records its events. It can be blocked at the first event. */
   private static final class Recorder implements EventHandler<StreamEvent> {
     final List<String> seen = Collections.synchronizedList(new ArrayList<>());
     final CountDownLatch mayGoOn;
@@ -59,7 +59,7 @@ class StreamRingTest {
     return ring;
   }
 
-  /** What the executor does in every turn; the ring checks that it is always the same thread. */
+  /** Flushes as the executor does each round. The ring requires a single publisher thread. */
   private static void drain(StreamRing ring) {
     long start = System.nanoTime();
     while (!ring.flush() || !ring.isDrained()) {
@@ -150,7 +150,7 @@ class StreamRingTest {
       }
       assertThat(taken).isEqualTo(StreamRing.WAITING_CONTROLS_MAX + 1);
       assertThat(ring.hasRoom()).isFalse();
-      // What the caller was refused has left no trace.
+      // The rejected control event must have no effect.
       assertThat(ring.tryPublishAppended(taken, 0)).isFalse();
       slow.mayGoOn.countDown();
       drain(ring);

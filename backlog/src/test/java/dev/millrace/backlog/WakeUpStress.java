@@ -8,7 +8,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** Going to sleep against publishing: one must see the other, or the sleeper sleeps for ever. */
+/** Races parking against publishing. One side must see the other, or the wake-up is lost. */
 @JCStressTest
 @Outcome(id = "0, 1", expect = Expect.ACCEPTABLE, desc = "The publisher woke the sleeper.")
 @Outcome(id = "1, 0", expect = Expect.ACCEPTABLE, desc = "The sleeper saw it and does not sleep.")
@@ -19,14 +19,14 @@ public class WakeUpStress {
   private final Sequence cursor = new Sequence(0);
   private final Sleepers sleepers = new Sleepers();
 
-  /** What the wait strategy does before it parks. */
+  /** Mimics the wait strategy just before it parks. */
   @Actor
   public void waiter(II_Result result) {
     sleepers.enter();
     result.r1 = (int) cursor.get();
   }
 
-  /** What a ring does to publish: its cursor is set by a plain release store. */
+  /** Mimics a ring publishing: the cursor is set with a release store. */
   @Actor
   public void publisher(II_Result result) {
     cursor.set(1);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One owner for a log's directory. */
+/** Tests that an AOF directory has only one owner at a time. */
 @Timeout(60)
 class DirectoryLockTest {
   @TempDir Path data;
@@ -63,7 +63,7 @@ class DirectoryLockTest {
             throw new java.io.UncheckedIOException(e);
           }
         });
-    // Longer than it would wait for one that is not.
+    // Longer than the wait for an owner that is not shutting down.
     assertThatThrownBy(() -> next.get(1200, TimeUnit.MILLISECONDS))
         .isInstanceOf(java.util.concurrent.TimeoutException.class);
     first.close();
@@ -72,7 +72,7 @@ class DirectoryLockTest {
 
   @Test
   void shouldGoOnWhereNoFileCanBeLocked() throws IOException {
-    // Here for want of the folder; one that is read-only, or keeps no locks, is the same to us.
+    // A missing directory stands in for a read-only one or a file system without locks.
     Path nowhere = data.resolve("missing").resolve("log");
     try (DirectoryLock unguarded =
             DirectoryLock.take(Environment.SYSTEM, nowhere, "process 1", Duration.ZERO);

@@ -95,7 +95,7 @@ class SendfileTest {
 
   @Test
   void shouldCopyWhatTheFileSystemCannotSend() throws IOException {
-    // The kernel makes up this file as it is read, and knows no sendfile(2) for it.
+    // The kernel generates this file on read and does not support sendfile(2) for it.
     Path made = Path.of("/proc/self/cmdline");
     byte[] expected = Files.readAllBytes(made);
     int descriptor = Descriptors.openToRead(made);
@@ -119,7 +119,7 @@ class SendfileTest {
     int socket = descriptorOf(sender);
     long before = System.nanoTime();
     long sent = 0;
-    // Bigger than any socket buffer, and nobody reads.
+    // Send more than any socket buffer holds while the receiver is not reading.
     for (int i = 0; i < 8 && sent == (long) i * BYTES; i++) {
       sent += Sendfile.transfer(socket, file.descriptor(), 0, BYTES, 150);
     }
@@ -182,7 +182,7 @@ class SendfileTest {
     assertThat(read.array()).isEqualTo(more);
   }
 
-  /** Stands in until the real one is open. */
+  /** A placeholder until the real file is opened. */
   private static final class UnusedFile implements SegmentFile {
     @Override
     public String name() {

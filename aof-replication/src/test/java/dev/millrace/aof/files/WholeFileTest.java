@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A small file is replaced whole, and what is beside it goes away. */
+/** Tests atomic replacement of a small file, and cleanup of the temporary file. */
 class WholeFileTest {
   @TempDir Path directory;
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A ledger that has been kept for long: it stays short, and says what it said. */
+/** Tests that compaction keeps a long-lived ledger small without losing checksum coverage. */
 class LedgerAgeTest {
   private static final long BEGAN = 1_700_000_000_000L;
   private static final int YEAR_SECONDS = (int) TimeUnit.DAYS.toSeconds(365);
@@ -29,7 +29,7 @@ class LedgerAgeTest {
 
   @TempDir private Path directory = Path.of("");
 
-  /** What is noted of one write a second, second by second. */
+  /** Generates the ledger records of a server that gets one write per second. */
   private static final class QuietServer {
     private long second;
     private long segment;
@@ -71,7 +71,7 @@ class LedgerAgeTest {
     }
     assertThat(most).isLessThan(RECORDS_MAX);
 
-    // It still covers every byte, and knows when what was written, the better the later.
+    // Checkpoints still cover every byte, with finer time resolution for more recent writes.
     long now = BEGAN + YEAR_SECONDS * 1000L;
     long end = 0;
     for (LedgerRecord record : digest.records()) {

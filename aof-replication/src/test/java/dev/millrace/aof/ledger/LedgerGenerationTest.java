@@ -11,9 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * What a generation expects of Chronicle's files, which a new version of Chronicle could change.
- */
+/** Checks assumptions about Chronicle's files that a Chronicle upgrade could break. */
 class LedgerGenerationTest {
   @TempDir Path directory;
 
@@ -31,7 +29,7 @@ class LedgerGenerationTest {
     try (LedgerGeneration generation = LedgerGeneration.create(directory)) {
       generation.append(record);
       generation.complete();
-      // Another name would add a file, and a larger mapping would extend one.
+      // A changed file name would add a file, and a larger mapping would extend one.
       assertThat(fileSizes()).containsExactlyInAnyOrder(128L << 10, 1280L << 10);
     }
     List<LedgerRecord> read = new ArrayList<>();

@@ -25,7 +25,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ledger's records: their bytes, their digest, and Chronicle Queue keeping them. */
+/** Tests the encoding and compaction of ledger records, and their storage in Chronicle Queue. */
 class LedgerTest {
   @TempDir private Path directory = Path.of("");
 

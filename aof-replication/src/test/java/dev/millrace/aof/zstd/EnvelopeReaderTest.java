@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is read from plain, compressed and corrupt input, however it is cut into reads. */
+/** Tests decoding of plain, compressed and corrupt input, split into reads at random points. */
 class EnvelopeReaderTest {
   private static final byte[] STREAM = Envelope.STREAM.bytes();
   private static final byte[] RDB = Envelope.RDB.bytes();
@@ -92,7 +92,7 @@ class EnvelopeReaderTest {
     int refused = 0;
     for (int round = 0; round < 1500; round++) {
       byte[] changed = encoded.clone();
-      // Half of the faults are among the small frames, where headers are a large share.
+      // Half of the faults target the small frames, to hit headers more often.
       int at = random.nextInt(STREAM.length, round % 2 == 0 ? 250 : encoded.length);
       switch (round % 3) {
         case 0 -> changed[at] ^= (byte) (1 << random.nextInt(8));

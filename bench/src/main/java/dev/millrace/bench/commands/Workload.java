@@ -6,8 +6,8 @@ import java.util.Set;
 /**
  * One row of the report.
  *
- * @param commands what it measures, in lower case: each name, and each name with its first argument
- *     as in {@code config|get}
+ * @param commands the commands measured, in lower case: each name, and each name with its first
+ *     argument as in {@code config|get}
  */
 record Workload(Kind kind, String title, Set<String> commands, Opener opener) {
   /** The tables of the report, in the order in which they are measured. */
@@ -42,7 +42,7 @@ record Workload(Kind kind, String title, Set<String> commands, Opener opener) {
     Step open(Clients clients, int depth) throws IOException;
   }
 
-  /** A short piece of the workload, which can be repeated without end. */
+  /** One iteration of the workload, which can be repeated indefinitely. */
   @FunctionalInterface
   interface Step {
     /** Returns the number of requests that were completed. */

@@ -1,4 +1,6 @@
-/** CPU time of every command beside Redis and Valkey: run it with {@code bench/commands}. */
+/**
+ * Compares the CPU time of every command with Redis and Valkey. Run it with {@code bench/commands}.
+ */
 @NullMarked
 package dev.millrace.bench.commands;
 

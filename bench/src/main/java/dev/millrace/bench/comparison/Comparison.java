@@ -10,17 +10,17 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The rounds of one workload. Ratios are taken within a round and then summarized, so a machine
- * that is slower for a while does not change them.
+ * The rounds of one workload. Ratios are computed per round and then summarized, so a temporary
+ * slowdown of the machine does not affect them.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 public final class Comparison {
   private final String title;
   private final List<String> peers;
   private final List<Map<String, Sample>> rounds = new ArrayList<>();
 
-  /** Starts without rounds; the peers are titles of contenders. */
+  /** Creates an empty comparison. {@code peers} holds the titles of the baseline servers. */
   public Comparison(String title, List<String> peers) {
     this.title = title;
     this.peers = peers;
@@ -52,7 +52,7 @@ public final class Comparison {
     return Quartiles.of(samples(contender).stream().mapToDouble(figure)).median();
   }
 
-  /** The peer with the best median. The best of each round would be whichever was lucky in it. */
+  /** The peer with the best median. Choosing the best peer per round would select for noise. */
   public String bestPeer(Figure figure) {
     return peers.stream()
         .min(Comparator.comparingDouble(peer -> figure.rank(median(peer, figure::of))))

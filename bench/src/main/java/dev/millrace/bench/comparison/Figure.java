@@ -1,6 +1,6 @@
 package dev.millrace.bench.comparison;
 
-/** What the servers are compared by. */
+/** A metric by which the servers are compared. */
 public enum Figure {
   THROUGHPUT,
   /** Per request. */
@@ -22,7 +22,7 @@ public enum Figure {
     };
   }
 
-  /** Ascends from better to worse. */
+  /** A sort key: lower is better. */
   double rank(double value) {
     return this == THROUGHPUT ? -value : value;
   }

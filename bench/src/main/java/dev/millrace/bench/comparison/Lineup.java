@@ -7,11 +7,11 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The contenders of a run, by their role in the report.
+ * The servers in a run, by their role in the report.
  *
  * @param ours this build of Millrace, once per transport
  * @param others further builds and configurations, which do not count as peers
- * @param peers the servers whose best one is the base of the ratios
+ * @param peers the reference servers; the best of them is the baseline for ratios
  */
 public record Lineup(List<Contender> ours, List<Contender> others, List<Contender> peers) {
   public List<Contender> all() {
@@ -25,7 +25,7 @@ public record Lineup(List<Contender> ours, List<Contender> others, List<Contende
     return new Lineup(kept.apply(ours), kept.apply(others), kept.apply(peers));
   }
 
-  /** Without any peer, the last contender is the base of the ratios. */
+  /** If there are no peers, the last contender is the baseline for ratios. */
   public List<String> peerTitles() {
     return titles(peers.isEmpty() ? List.of(all().getLast()) : peers);
   }

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say which servers take part. */
+/** Command-line options that select the servers to compare. */
 public final class LineupOptions {
   /** The names that {@code --contenders} accepts. */
   public static final List<String> ALL =
@@ -58,9 +58,9 @@ public final class LineupOptions {
   }
 
   /**
-   * Throws {@link IllegalArgumentException} if the options make no sense.
+   * Throws {@link IllegalArgumentException} if the options are invalid.
    *
-   * @param usual the contenders if {@code --contenders} is not given
+   * @param usual the default contenders if {@code --contenders} is not given
    */
   public Lineup lineup(Contender checkout, List<String> usual, Consumer<String> warnings)
       throws IOException {
@@ -89,7 +89,7 @@ public final class LineupOptions {
     if (clusters) {
       new Lineup(ours, others, peers).all().forEach(each -> others.add(ClusterNodes.of(each)));
     }
-    // --redis-server may name one of the later peers.
+    // --redis-server may point to the same binary as redis8 or valkey9.
     Lineup lineup = new Lineup(ours, others, peers.stream().distinct().toList());
     List<String> titles = Lineup.titles(lineup.all());
     if (Set.copyOf(titles).size() < titles.size()) {
@@ -98,7 +98,10 @@ public final class LineupOptions {
     return lineup;
   }
 
-  /** Looks where the variable points, or else where {@code config/test-programs} installs it. */
+  /**
+   * Finds the server in the directory named by the environment variable, or else where {@code
+   * config/test-programs} installs it.
+   */
   private Optional<Contender> laterPeer(
       String variable, String product, String version, Consumer<String> warnings)
       throws IOException {

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say how the servers and the load generator run on this machine. */
+/** Command-line options for CPU pinning and the load generator. */
 public final class MachineOptions {
   @Option(names = "--server-cpus", description = "Cores for the servers, as for taskset -c.")
   private @Nullable String serverCpus;
@@ -26,7 +26,7 @@ public final class MachineOptions {
     return new LoadGenerator(compiler, clientIo, withTls);
   }
 
-  /** A server would otherwise inherit the cores of this process, which may be pinned. */
+  /** The taskset prefix for servers, which would otherwise inherit this process's CPU affinity. */
   public List<String> serverPrefix() {
     String cpus = serverCpus == null && clientCpus != null ? "0-" + (cores - 1) : serverCpus;
     return cpus == null ? List.of() : List.of("taskset", "-c", cpus);
@@ -48,7 +48,7 @@ public final class MachineOptions {
     }
   }
 
-  /** The machine, for a report. */
+  /** Describes the machine for the report. */
   public String describe() {
     return Markdown.format(
         "%s %s, %d cores%s%s, Java %s",

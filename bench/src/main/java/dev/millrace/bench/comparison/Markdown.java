@@ -3,7 +3,7 @@ package dev.millrace.bench.comparison;
 import java.util.List;
 import java.util.Locale;
 
-/** The text of reports. */
+/** Markdown formatting for reports. */
 public final class Markdown {
   private Markdown() {}
 
@@ -17,7 +17,7 @@ public final class Markdown {
         "\n### %s\n\n| %s |\n%s\n| %s |\n", title, head, rule, String.join(" |\n| ", rows));
   }
 
-  /** Formats numbers alike in every locale. */
+  /** Formats independently of the default locale. */
   @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on this module's class path
   public static String format(String format, Object... arguments) {
     return String.format(Locale.ROOT, format, arguments);

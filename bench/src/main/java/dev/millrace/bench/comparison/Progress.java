@@ -9,7 +9,7 @@ public final class Progress {
   private final long startNanos = System.nanoTime();
   private final Supplier<PrintWriter> out;
 
-  /** The writer is supplied, because a command has none until it is executed. */
+  /** Takes a supplier because a command has no writer until it is executed. */
   public Progress(Supplier<PrintWriter> out) {
     this.out = out;
   }

@@ -3,9 +3,9 @@ package dev.millrace.bench.comparison;
 import java.util.Locale;
 import java.util.stream.DoubleStream;
 
-/** The median of some values, and the range that holds their middle half. */
+/** The median and interquartile range of a set of values. */
 public record Quartiles(double lower, double median, double upper) {
-  /** Of at least one value. A quartile that lies between two values is interpolated. */
+  /** Requires at least one value. A quartile that falls between two values is interpolated. */
   public static Quartiles of(DoubleStream values) {
     double[] sorted = values.sorted().toArray();
     return new Quartiles(at(sorted, 0.25), at(sorted, 0.5), at(sorted, 0.75));

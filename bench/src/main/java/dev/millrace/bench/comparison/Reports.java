@@ -4,7 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** What the runs need for the files that they write. */
+/** Helpers for writing report files. */
 public final class Reports {
   private Reports() {}
 
@@ -15,7 +15,7 @@ public final class Reports {
     }
   }
 
-  /** Text as the content of an SVG element. */
+  /** Escapes text for use in an SVG element. */
   public static String escaped(String text) {
     return text.replace("&", "&amp;").replace("<", "&lt;");
   }

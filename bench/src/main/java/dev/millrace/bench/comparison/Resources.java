@@ -6,9 +6,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Closes what was added to it in reverse order, as nested {@code try} statements would.
+ * Closes its resources in reverse order, as nested {@code try} statements would.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 public final class Resources implements Closeable {
   private final Deque<Closeable> open = new ArrayDeque<>();

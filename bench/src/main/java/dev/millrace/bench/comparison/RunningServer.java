@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A contender that is up, with its dataset and its replicas.
+ * A running server with its dataset and replicas.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 public final class RunningServer implements Closeable {
   private record Dataset(int keys, int valueBytes) {}
@@ -34,7 +34,7 @@ public final class RunningServer implements Closeable {
     this.server = server;
   }
 
-  /** Gives it its slots, if it is a cluster node. */
+  /** Assigns slots if the server is a cluster node, and reads its process ID. */
   public void prepare() throws IOException, InterruptedException {
     ClusterNodes.begin(server);
     try (PlainClient client = new PlainClient(server.port())) {
@@ -43,7 +43,7 @@ public final class RunningServer implements Closeable {
     }
   }
 
-  /** Starts a stock replica of it, with this program after this prefix. */
+  /** Starts a stock replica by running {@code program} with the given command prefix. */
   public void attachReplica(String program, List<String> prefix)
       throws IOException, InterruptedException {
     replicas.add(Replica.stock(program, prefix, server.port()));
@@ -69,7 +69,7 @@ public final class RunningServer implements Closeable {
     return new ThreadTimes(pid);
   }
 
-  /** Makes it hold exactly these keys. */
+  /** Replaces the dataset with the given number of keys, unless it already matches. */
   public void fill(LoadGenerator generator, int keys, int valueBytes)
       throws IOException, InterruptedException {
     Dataset wanted = new Dataset(keys, valueBytes);
@@ -108,7 +108,7 @@ public final class RunningServer implements Closeable {
     return System.nanoTime() - start;
   }
 
-  /** The failure, with the name of this server and the end of its log. */
+  /** Wraps the failure with the server's name and the tail of its server log. */
   public IOException explain(IOException failure) {
     return new IOException(
         title() + ": " + failure.getMessage() + "\nIts log ends with:\n" + server.lastLines(),

@@ -9,7 +9,7 @@ import java.util.Map;
  * @param threadNanos the server's CPU time, by thread name
  */
 public record Sample(Run run, Map<String, Long> threadNanos) {
-  /** In the names of the JIT compiler's threads, which Linux cuts to 15 characters. */
+  /** Matches the names of JIT compiler threads, which Linux truncates to 15 characters. */
   private static final String COMPILER = " CompilerThre";
 
   private static final double IDLE_COMPILER_SHARE_MAX = 0.02;

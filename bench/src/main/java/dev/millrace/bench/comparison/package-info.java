@@ -1,6 +1,6 @@
 /**
- * What {@code bench/side-by-side} and {@code bench/latency} share: which servers take part, where
- * they run, and how the samples of rounds become ratios.
+ * Code shared by {@code bench/side-by-side} and {@code bench/latency}: server selection, CPU
+ * pinning, and computing ratios from samples.
  */
 @NullMarked
 package dev.millrace.bench.comparison;

@@ -17,7 +17,7 @@ record Axis(Scale scale, List<Double> ticks) {
   private static final int INTERVALS_MAX = 6;
   private static final int LOGARITHMIC_TICKS_MAX = 11;
 
-  /** From zero. */
+  /** A linear axis that starts at zero. */
   static Axis linear(double largest) {
     double step =
         roundNumbers(1, 2, 5).stream()

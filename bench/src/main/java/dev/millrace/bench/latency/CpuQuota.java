@@ -31,9 +31,9 @@ final class CpuQuota implements Closeable {
           .orElseThrow(() -> new IOException("--cpu-quota needs cgroups, and none is mounted"));
     }
 
-    /** Finds it in the lines of {@code /proc/self/mounts} and {@code /proc/self/cgroup}. */
+    /** Finds the parent cgroup from {@code /proc/self/mounts} and {@code /proc/self/cgroup}. */
     static Optional<Parent> find(List<String> mounts, List<String> memberships) {
-      // The controller belongs to version 2 only if no hierarchy of version 1 has it.
+      // The cpu controller is on cgroup v2 only if no v1 hierarchy has it.
       return find(Version.V1, mounts, memberships).or(() -> find(Version.V2, mounts, memberships));
     }
 
@@ -109,7 +109,7 @@ final class CpuQuota implements Closeable {
     Files.writeString(directory.resolve(file), value, StandardOpenOption.WRITE);
   }
 
-  /** Before a command line, starts it in the cgroup, so that it sees the quota from its start. */
+  /** A command prefix that starts a process in the cgroup, so that it sees the quota at startup. */
   List<String> prefix() {
     String members = directory.resolve("cgroup.procs").toString();
     return List.of("/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", members);

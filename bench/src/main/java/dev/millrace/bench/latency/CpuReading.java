@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
  * All CPU time that a server has used so far: its threads, and threads and forks that have ended.
  */
 record CpuReading(ThreadTimes threads, long processMicros, long childrenMicros) {
-  /** The process's total is the sum of two counts of 10 ms ticks, so less is a rounding error. */
+  /**
+   * The process total is the sum of two counters with 10 ms ticks, so smaller differences are
+   * rounding errors.
+   */
   private static final long ENDED_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(30);
 
   static CpuReading of(ProcessFacts process) throws IOException {

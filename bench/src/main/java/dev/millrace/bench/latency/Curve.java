@@ -36,7 +36,7 @@ final class Curve extends LatencyCommand {
   /** Low enough that requests arrive one by one, and high enough to get that code compiled soon. */
   private static final double WARMUP_PER_SECOND = 15_000;
 
-  /** The warm-up at each load is shorter than the first ones by this factor. */
+  /** The warm-up at each load level is shorter than the initial warm-ups by this factor. */
   private static final int LATER_WARMUP_DIVISOR = 5;
 
   /** A run that measures the maximum is shorter than the others by this factor. */

@@ -11,9 +11,9 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A server with the clients that load it.
+ * A server and the clients that generate its load.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class Entrant implements Saver, Closeable {
   private interface Order {
@@ -24,10 +24,10 @@ final class Entrant implements Saver, Closeable {
   private static final int WARM_RUNS = 2;
   private static final Order NO_LEAD_IN = () -> new Run(0, 0, 0);
 
-  /** An unmeasured start lets the server finish with INFO and adapt to the load. */
+  /** An unmeasured lead-in lets the server finish processing INFO and adapt to the load. */
   private static final long LEAD_IN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Lets the server finish and fall asleep, because only then is its CPU time exact. */
+  /** Lets the server go idle, because its CPU time is exact only while its threads sleep. */
   private static final long SETTLE_MILLIS = 2;
 
   private final RunningServer server;
@@ -35,7 +35,7 @@ final class Entrant implements Saver, Closeable {
   private final PlainClient admin;
   private final NativeLoad load;
 
-  /** Takes over the load, but not the server. */
+  /** Takes ownership of the load generator, but not of the server. */
   Entrant(RunningServer server, NativeLoad load) throws IOException {
     this.server = server;
     this.process = server.facts();
@@ -73,12 +73,12 @@ final class Entrant implements Saver, Closeable {
     }
   }
 
-  /** Saturates it until its JIT compiler is idle, for at most so long. */
+  /** Saturates the server until its JIT compiler is idle, for at most {@code nanosMax}. */
   void warmUp(long nanosMax) throws IOException, InterruptedException {
     warmUp(nanosMax, () -> load.run(WARMUP_RUN_NANOS, Long.MAX_VALUE));
   }
 
-  /** The same at a rate, where a server runs other code than at saturation. */
+  /** Warms up at a fixed rate, which exercises different code paths than saturation. */
   void warmUpAtRate(long nanosMax, double perSecond) throws IOException, InterruptedException {
     warmUp(nanosMax, () -> load.runAtRate(WARMUP_RUN_NANOS, perSecond, 0));
   }
@@ -100,12 +100,12 @@ final class Entrant implements Saver, Closeable {
         () -> load.run(leadIn(nanos), Long.MAX_VALUE), () -> load.run(nanos, Long.MAX_VALUE));
   }
 
-  /** Measures an open loop, or at a rate of 0 the idle server. */
+  /** Measures an open loop. A rate of 0 measures the idle server. */
   Sample atRate(long nanos, double perSecond, int seed) throws IOException, InterruptedException {
     return measure(() -> run(leadIn(nanos), perSecond, ~seed), () -> run(nanos, perSecond, seed));
   }
 
-  /** The same without a lead-in, so that the sample has every request that the server gets. */
+  /** Like {@link #atRate} without a lead-in, so that the sample covers every request. */
   Sample atRateFromNow(long nanos, double perSecond, int seed)
       throws IOException, InterruptedException {
     return measure(NO_LEAD_IN, () -> run(nanos, perSecond, seed));

@@ -30,7 +30,7 @@ final class LatencyChart {
   private static final List<String> COLORS =
       List.of("#1f9e63", "#3d8be0", "#e0563f", "#a673d9", "#c28f12", "#d95fa6");
 
-  /** The lines also differ without their colors. */
+  /** Dash patterns keep the lines distinguishable without color. */
   private static final List<String> DASHES = List.of("none", "9 3", "2 3", "8 3 2 3");
 
   private final List<Point> points;

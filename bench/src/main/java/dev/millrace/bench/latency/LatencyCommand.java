@@ -34,8 +34,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * What the runs of {@code bench/latency} share: their options, how a server is started, and that a
- * failed run still reports what it has measured.
+ * Base class of the {@code bench/latency} modes: common options, server startup, and reporting
+ * partial results after a failure.
  */
 @SuppressWarnings("NullAway.Init") // picocli sets the options, and call() the rest
 public abstract sealed class LatencyCommand implements Callable<Integer>
@@ -111,12 +111,12 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
         .execute(arguments.stream().skip(command instanceof Curve ? 0 : 1).toArray(String[]::new));
   }
 
-  /** Throws {@link IllegalArgumentException} if the options make no sense. */
+  /** Throws {@link IllegalArgumentException} if the options are invalid. */
   abstract void readOptions();
 
   abstract void measure(LoadGenerator generator) throws IOException, InterruptedException;
 
-  /** The Markdown of what has been measured. */
+  /** The results so far, as Markdown. */
   abstract String report();
 
   @Override
@@ -161,7 +161,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
   }
 
   /**
-   * Starts a server, fills it and connects its clients; the resources own all of that.
+   * Starts a server, fills it and connects its clients. All are closed with {@code resources}.
    *
    * @param required directives of the run, which {@code --all} can override
    */
@@ -203,7 +203,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
     return all;
   }
 
-  /** Notes the generator's kind of I/O for the report. */
+  /** Records the generator's I/O mode for the report. */
   void loadsBy(String io) {
     generatorIo = io;
   }
@@ -214,7 +214,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
     }
   }
 
-  /** What {@code --all} has changed, to follow the words "default settings". */
+  /** Describes the {@code --all} overrides, as a suffix for the phrase "default settings". */
   String describeDirectives() {
     List<String> given = new ArrayList<>();
     directives.forEach((name, value) -> given.add("`" + name + " " + value + "`"));

@@ -56,7 +56,7 @@ record LatencyTables(Lineup lineup, List<Point> points) {
             rows(all, LatencyTables::details));
   }
 
-  /** A line for each load and server, to show while the run goes on. */
+  /** Progress output: one line per load level and server. */
   List<String> summary() {
     return rows(Lineup.titles(lineup.all()), LatencyTables::medians);
   }
@@ -108,7 +108,7 @@ record LatencyTables(Lineup lineup, List<Point> points) {
     return generator + " | " + busiestThreads(rounds.samples(title));
   }
 
-  /** Means, because a median would hide a thread that works in a few rounds only. */
+  /** Uses means, because a median would hide a thread that is active in only a few rounds. */
   private static String busiestThreads(List<Sample> samples) {
     Map<String, Double> percent = new TreeMap<>();
     for (Sample sample : samples) {

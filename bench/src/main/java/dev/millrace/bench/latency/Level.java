@@ -6,12 +6,12 @@ import java.math.BigDecimal;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A load as {@code --loads} names it. */
+/** A load level given in {@code --loads}. */
 record Level(double amount, Unit unit) {
-  /** What the amount counts. */
+  /** The unit of {@code amount}. */
   enum Unit {
     PER_SECOND,
-    /** Of the best peer's throughput in a closed loop. */
+    /** Percent of the best peer's closed-loop throughput. */
     PERCENT
   }
 

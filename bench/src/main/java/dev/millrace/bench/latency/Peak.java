@@ -142,7 +142,7 @@ final class Peak extends LatencyCommand {
     }
   }
 
-  /** An older Redis cannot load the RDB file of a later peer. */
+  /** An older Redis cannot load the RDB file of a newer peer. */
   private String replicaProgram(Contender contender) {
     return lineup.peers().contains(contender)
         ? contender.program().getFirst()
@@ -176,7 +176,7 @@ final class Peak extends LatencyCommand {
     return head + describeConditions() + (results.isEmpty() ? "" : tables());
   }
 
-  /** After a failure, these are the tables of the servers that were measured. */
+  /** After a failure, the tables cover only the servers that were measured. */
   private String tables() {
     Map<String, Sample> round = new HashMap<>();
     results.forEach(result -> round.put(result.title, result.sample));

@@ -22,7 +22,7 @@ record Saves(long rewrites, long snapshots, boolean inProgress) {
             .anyMatch(field -> "1".equals(info.get(field))));
   }
 
-  /** Whether a save ran at any time from the earlier moment to this one. */
+  /** Whether a save ran at any time since the {@code earlier} reading. */
   boolean anySince(Saves earlier) {
     return inProgress || !equals(earlier);
   }

@@ -11,11 +11,11 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Gives each server a turn in a round, in random order. Save points and AOF rewrites are on, so a
- * server may save during another's turn; that turn is then repeated. A save in the server's own
- * turn is part of the measurement.
+ * Measures each server once per round, in random order. Save points and AOF rewrites are enabled,
+ * so a server may save during another server's turn; that turn is then repeated. A save in the
+ * server's own turn is part of the measurement.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class Turns<S extends Saver> {
   /** Measures one server. */
@@ -35,7 +35,7 @@ final class Turns<S extends Saver> {
     this.random = random;
   }
 
-  /** Plays a round among some of the servers, and returns their samples by title. */
+  /** Runs one round on the given servers and returns their samples by title. */
   Map<String, Sample> play(List<S> players, Turn<S> turn) throws IOException, InterruptedException {
     List<S> order = new ArrayList<>(players);
     Collections.shuffle(order, random);
@@ -80,7 +80,7 @@ final class Turns<S extends Saver> {
     return titles;
   }
 
-  /** What the background saves did to the turns, for the report. */
+  /** Describes how background saves affected the measurements, for the report. */
   String describe() {
     List<String> own = new ArrayList<>();
     turnsWithOwnSave.forEach((title, count) -> own.add(count + " of " + title));

@@ -10,8 +10,8 @@ import java.util.function.IntFunction;
 import org.HdrHistogram.Histogram;
 
 /**
- * As fast as the server answers: each connection sends a batch, awaits all its replies and sends
- * the next, as {@code redis-benchmark} does. One thread, the caller's.
+ * A closed-loop load generator: each connection sends a batch, waits for all replies and sends the
+ * next, as {@code redis-benchmark} does. Runs on the calling thread.
  */
 public final class ClosedLoop {
   private static final int READ_BYTES = 1 << 18;
@@ -22,13 +22,13 @@ public final class ClosedLoop {
   private final int pipeline;
   private final IntFunction<RequestBatch> batches;
 
-  /** A run is done by {@link #run}; nothing is connected before. */
+  /** Does not connect until {@link #run} is called. */
   public ClosedLoop(
       int port, int connections, int pipeline, Form form, int valueBytes, KeyDraw keys) {
     this(port, connections, pipeline, form, "x".repeat(valueBytes), keys);
   }
 
-  /** The same with a value of the caller's, which is ASCII. */
+  /** Uses the given ASCII string as the value. */
   public ClosedLoop(
       int port, int connections, int pipeline, Form form, String value, KeyDraw keys) {
     this.port = port;
@@ -37,7 +37,7 @@ public final class ClosedLoop {
     this.batches = connection -> new RequestBatch(form, connection, pipeline, value, keys);
   }
 
-  /** A connection, and what it waits for. */
+  /** A connection and its count of outstanding replies. */
   private static final class Client {
     final Connection connection;
     int awaited;
@@ -49,19 +49,19 @@ public final class ClosedLoop {
   }
 
   /**
-   * Sends so many requests, rounded up to whole batches.
+   * Sends the given number of requests, rounded up to whole batches.
    *
-   * @throws IOException when the server closes a connection or is silent for half a minute
+   * @throws IOException if the server closes a connection or does not reply for 30 s
    */
   public Measured run(long requests) throws IOException {
     return run(requests, Long.MAX_VALUE);
   }
 
   /**
-   * Sends so many requests, rounded up to whole batches, or fewer when the time is over before:
-   * then what was sent is still awaited.
+   * Sends the given number of requests, rounded up to whole batches. Stops sending after {@code
+   * nanosMax}, but still waits for outstanding replies.
    *
-   * @throws IOException when the server closes a connection or is silent for half a minute
+   * @throws IOException if the server closes a connection or does not reply for 30 s
    */
   public Measured run(long requests, long nanosMax) throws IOException {
     long batchesLeft = (requests + pipeline - 1) / pipeline;

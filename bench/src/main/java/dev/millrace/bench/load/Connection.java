@@ -10,13 +10,13 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 
-/** One connection of a generator: what it sends and how many replies it has seen. */
+/** A load generator connection, which sends request batches and counts replies. */
 final class Connection implements AutoCloseable {
   private final SocketChannel channel;
   private final RequestBatch batch;
   private final ReplyCounter counter = new ReplyCounter();
 
-  /** Connects to a port of this machine. */
+  /** Connects to the port on the loopback address. */
   Connection(int port, RequestBatch batch) throws IOException {
     this.batch = batch;
     this.channel =
@@ -25,7 +25,7 @@ final class Connection implements AutoCloseable {
     channel.configureBlocking(false);
   }
 
-  /** Has the selector tell of what can be read. */
+  /** Registers with the selector for read events. */
   void register(Selector selector, Object attachment) throws IOException {
     channel.register(selector, SelectionKey.OP_READ, attachment);
   }
@@ -33,20 +33,20 @@ final class Connection implements AutoCloseable {
   /**
    * Sends the next batch.
    *
-   * @return false when the system took only a part: {@link #sendRest} until it is all gone
+   * @return false after a partial write; call {@link #sendRest} until it returns true
    */
   boolean send() throws IOException {
     channel.write(batch.drawn());
     return !batch.rest().hasRemaining();
   }
 
-  /** Goes on where {@link #send} stopped; true when all is gone. */
+  /** Continues a partial {@link #send}. Returns true once the whole batch is written. */
   boolean sendRest() throws IOException {
     channel.write(batch.rest());
     return !batch.rest().hasRemaining();
   }
 
-  /** Reads what has come, once; returns the number of replies that are now complete. */
+  /** Reads from the socket once and returns the number of replies completed. */
   int receive(ByteBuffer space) throws IOException {
     space.clear();
     if (channel.read(space) < 0) {

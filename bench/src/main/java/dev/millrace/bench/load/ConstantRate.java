@@ -19,16 +19,16 @@ import java.util.function.LongConsumer;
 import org.HdrHistogram.Histogram;
 
 /**
- * A fixed number of requests per second whatever the server does. Each latency counts from the
- * moment the request was due, so a stall is felt by every request that fell into it and not only by
- * the one that met it (what Gil Tene calls coordinated omission).
+ * An open-loop load generator with a fixed request rate. Latency is measured from each request's
+ * scheduled time, so a stall counts against every request due during it. This avoids coordinated
+ * omission (Gil Tene).
  *
- * <p>Two threads: one sends what is due, the caller's receives.
+ * <p>A background thread sends, and the calling thread receives.
  */
 public final class ConstantRate {
   private static final int READ_BYTES = 1 << 18;
 
-  /** Requests of one connection that may be unanswered. */
+  /** Maximum number of outstanding requests per connection. */
   private static final int AHEAD = 1 << 13;
 
   private static final long LOOK_MILLIS = 1000;
@@ -39,19 +39,19 @@ public final class ConstantRate {
   private final int connections;
   private final IntFunction<RequestBatch> requests;
 
-  /** A run is done by {@link #run}; nothing is connected before. */
+  /** Does not connect until {@link #run} is called. */
   public ConstantRate(int port, int connections, Form form, int valueBytes, KeyDraw keys) {
     this(port, connections, form, "x".repeat(valueBytes), keys);
   }
 
-  /** The same with a value of the caller's, which is ASCII. */
+  /** Uses the given ASCII string as the value. */
   public ConstantRate(int port, int connections, Form form, String value, KeyDraw keys) {
     this.port = port;
     this.connections = connections;
     this.requests = connection -> new RequestBatch(form, connection, 1, value, keys);
   }
 
-  /** A connection with the times at which its unanswered requests were due, in nanoseconds. */
+  /** A connection and the scheduled times of its outstanding requests, in nanoseconds. */
   private static final class Client {
     final Connection connection;
     final long[] due = new long[AHEAD];
@@ -59,7 +59,7 @@ public final class ConstantRate {
     /** Written by the sender after the time is stored, read by the receiver. */
     final AtomicLong sent = new AtomicLong();
 
-    /** Written by the receiver, read by the sender for room. */
+    /** Written by the receiver, read by the sender to check for free slots in {@code due}. */
     final AtomicLong answered = new AtomicLong();
 
     Client(Connection connection) {
@@ -68,9 +68,9 @@ public final class ConstantRate {
   }
 
   /**
-   * Sends so many requests, one each {@code 1 / perSecond}, the connections taking turns.
+   * Sends {@code total} requests at the given rate, round-robin over the connections.
    *
-   * @throws IOException when the server closes a connection or is silent for half a minute
+   * @throws IOException if the server closes a connection or does not reply for 30 s
    */
   public Measured run(long total, double perSecond) throws IOException, InterruptedException {
     Histogram latency = Measured.newHistogram();
@@ -78,12 +78,13 @@ public final class ConstantRate {
   }
 
   /**
-   * Sends until it is ended or so many are sent, and gives each latency away as it is measured.
+   * Sends up to {@code most} requests, or until stopped, and reports each latency as it is
+   * measured.
    *
-   * @param ended asked before each request, by the thread that sends
-   * @param micros told the latencies, by the caller's thread
-   * @return how many requests were answered
-   * @throws IOException when the server closes a connection or is silent for half a minute
+   * @param ended the stop condition, checked by the sender thread before each request
+   * @param micros receives the latencies on the calling thread
+   * @return the number of replies received
+   * @throws IOException if the server closes a connection or does not reply for 30 s
    */
   public long run(long most, double perSecond, BooleanSupplier ended, LongConsumer micros)
       throws IOException, InterruptedException {
@@ -103,8 +104,8 @@ public final class ConstantRate {
           clients.add(client);
           client.connection.register(selector, client);
         }
-        // What lives as long as the run is put away now: a collection in its midst that finds it
-        // young takes a tenth of a second, and looks like a stall of the server.
+        // Promote long-lived objects now. Copying them in a young collection during the run takes
+        // 100 ms, which would look like a server stall.
         System.gc();
         long start = System.nanoTime() + SETTLE_NANOS;
         Future<?> sender =
@@ -113,7 +114,7 @@ public final class ConstantRate {
                 send(clients, most, start, 1e9 / perSecond, ended);
                 return null;
               } finally {
-                selector.wakeup(); // all may be answered already
+                selector.wakeup(); // all replies may have arrived already
               }
             });
         long total = receive(selector, clients, micros, sender);
@@ -131,7 +132,9 @@ public final class ConstantRate {
     }
   }
 
-  /** Returns how many replies came: all there were to come, once the sender has ended. */
+  /**
+   * Receives until the sender has finished and no replies are outstanding. Returns the reply count.
+   */
   private static long receive(
       Selector selector, List<Client> clients, LongConsumer micros, Future<?> sender)
       throws IOException, ExecutionException, InterruptedException {
@@ -183,7 +186,7 @@ public final class ConstantRate {
       }
       Client client = clients.get((int) (i % clients.size()));
       long sent = client.sent.get();
-      // A server so far behind is waited for; what waits is late, and counted as late.
+      // Wait if too many requests are outstanding. The wait counts toward the latency.
       while (sent - client.answered.get() >= AHEAD) {
         pause();
       }

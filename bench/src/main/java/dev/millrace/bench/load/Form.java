@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A request's form, or several that take turns. {@code #} stands for twelve digits of a key number
- * that is drawn anew each time, {@code $} for the value. The keys are those of {@code
- * redis-benchmark -r}, so that both generators do the same to a server.
+ * A request template, or several used in rotation. {@code #} stands for a random 12-digit key
+ * number and {@code $} for the value. Key names match {@code redis-benchmark -r}, so that both
+ * generators produce the same load.
  */
 @SuppressWarnings("ImmutableEnumChecker") // the lists are unmodifiable
 public enum Form {
@@ -29,13 +29,13 @@ public enum Form {
   JSON_FIELD("JSON.GET doc:# $.address.city"),
   JSON_INCREMENT("JSON.NUMINCRBY doc:# $.visits 1"),
 
-  /** A write, and the question whether a replica has it. */
+  /** A write followed by a WAIT for one replica. */
   SET_WAIT("SET key:# $", "WAIT 1 0"),
 
-  /** Four reads to a write. */
+  /** Four reads per write. */
   MIX("GET key:#", "GET key:#", "SET key:# $", "GET key:#", "GET key:#"),
 
-  /** What a cache sees: four reads to a write, whose keys expire. */
+  /** A cache workload: four reads per write, with expiring keys. */
   CACHE("GET key:#", "GET key:#", "SET key:# $ EX 10", "GET key:#", "GET key:#");
 
   private final List<List<String>> requests;
@@ -44,7 +44,7 @@ public enum Form {
     this.requests = Arrays.stream(requests).map(each -> List.of(each.split(" ", -1))).toList();
   }
 
-  /** The form of that name, in any case. */
+  /** Looks up a form by name, ignoring case. */
   public static Form named(String name) {
     return Arrays.stream(values())
         .filter(form -> form.name().equalsIgnoreCase(name))
@@ -52,7 +52,7 @@ public enum Form {
         .orElseThrow(() -> new IllegalArgumentException("unknown test '" + name + "'"));
   }
 
-  /** The requests that take turns, with {@code #} and {@code $} in them. */
+  /** The request templates, with {@code #} and {@code $} placeholders. */
   List<String> requests() {
     return requests.stream().map(words -> String.join(" ", words)).toList();
   }

@@ -2,20 +2,20 @@ package dev.millrace.bench.load;
 
 import java.util.random.RandomGenerator;
 
-/** Draws key numbers from 0 to below the number of keys. Owned by: one generator thread. */
+/** Draws key numbers in the range [0, number of keys). Owned by: one generator thread. */
 public interface KeyDraw {
   /** The next key number. */
   long next();
 
-  /** Every key as often as any other. */
+  /** A uniform distribution. */
   static KeyDraw uniform(long keys, RandomGenerator random) {
     return () -> Math.multiplyHigh(random.nextLong() >>> 1, keys << 1);
   }
 
   /**
-   * Few keys often: the n-th most frequent with a probability in proportion to {@code 1 / n^0.99},
-   * scattered over the numbers. The method is that of Gray and others, "Quickly generating
-   * billion-record synthetic databases" (SIGMOD 1994), whose exponent YCSB made usual.
+   * A Zipfian distribution: the key of rank n has a probability proportional to {@code 1 / n^0.99},
+   * and ranks are scattered over the key range. Follows Gray et al., "Quickly generating
+   * billion-record synthetic databases" (SIGMOD 1994), with YCSB's exponent.
    */
   static KeyDraw zipf(long keys, RandomGenerator random) {
     double theta = 0.99;

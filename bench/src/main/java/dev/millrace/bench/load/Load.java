@@ -2,9 +2,9 @@ package dev.millrace.bench.load;
 
 import java.io.IOException;
 
-/** Clients that load one server, one run at a time. */
+/** A set of clients that generate load on one server, one run at a time. */
 public interface Load extends AutoCloseable {
-  /** Sends requests until the first of the two limits, and waits for the last reply. */
+  /** Sends requests until either limit is reached, then waits for the last reply. */
   Run run(long nanosMax, long requestsMax) throws IOException, InterruptedException;
 
   /** The name of the generator, for the report. */

@@ -14,11 +14,11 @@ import java.util.Locale;
 import java.util.function.IntUnaryOperator;
 
 /**
- * The compiled load generator ({@code load.c}) and its files of keys. It is written in C because a
- * generator that needs more CPU time than the server measures itself, and because a JVM would run
+ * The compiled load generator ({@code load.c}) and its key files. It is written in C because a
+ * generator that uses more CPU than the server becomes the bottleneck, and because a JVM would run
  * its JIT compiler during the rounds.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 public final class LoadGenerator implements AutoCloseable {
   /** How the generator does its I/O. */
@@ -58,12 +58,12 @@ public final class LoadGenerator implements AutoCloseable {
             withTls ? List.of("-lm", "-DWITH_TLS", "-lssl", "-lcrypto") : List.of("-lm"));
   }
 
-  /** Draws a sequence of key numbers, which each load that is given it repeats endlessly. */
+  /** Writes a file of random key numbers, which a load cycles through. */
   public Path drawKeys(int keys, KeyDraw draw) throws IOException {
     return keyFile("drawn", Math.max(DRAWS_MIN, 2 * keys), _ -> (int) draw.next());
   }
 
-  /** Connects clients to a port of this machine. */
+  /** Connects the clients to a local port. */
   public NativeLoad connect(int port, Traffic traffic, Path keys) throws IOException {
     List<String> command =
         new ArrayList<>(
@@ -80,7 +80,7 @@ public final class LoadGenerator implements AutoCloseable {
     return new NativeLoad(command);
   }
 
-  /** Sets so many keys to the values that a GET of this generator expects. */
+  /** Sets the given number of keys to the values that this generator's GETs expect. */
   public void fill(int port, int keys, int valueBytes) throws IOException, InterruptedException {
     int pipeline = Math.clamp(FILL_BATCH_BYTES / (valueBytes + 1), 1, FILL_PIPELINE_MAX);
     Traffic sets = new Traffic(Form.SET, FILL_CLIENTS, pipeline, valueBytes, Security.PLAIN);

@@ -3,14 +3,13 @@ package dev.millrace.bench.load;
 import org.HdrHistogram.Histogram;
 
 /**
- * What one run gave.
+ * The result of one run.
  *
- * @param requests how many were answered
- * @param nanos from the first request to the last reply
- * @param latency of requests, in microseconds
+ * @param requests the number of completed requests
+ * @param nanos the time from the first request to the last reply
+ * @param latency request latencies in microseconds
  */
 public record Measured(long requests, long nanos, Histogram latency) {
-  /** Requests per second. */
   public double requestsPerSecond() {
     return requests * 1e9 / nanos;
   }

@@ -54,7 +54,7 @@ public final class NativeLoad implements Load {
     return new Run.Percentiles(nanos[first] / 1e3, nanos[first + 1] / 1e3, nanos[first + 2] / 1e3);
   }
 
-  /** Any other line is the generator's reason for exiting. */
+  /** Reads the next line. An unexpected line is the generator's error message. */
   private String nextLine(Pattern expected) throws IOException {
     String line = results.readLine();
     if (line == null || !expected.matcher(line).matches()) {

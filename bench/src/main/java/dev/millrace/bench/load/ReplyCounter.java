@@ -3,27 +3,27 @@ package dev.millrace.bench.load;
 import java.nio.ByteBuffer;
 
 /**
- * Counts whole RESP2 replies in what a connection reads, however it is cut; bulk strings are
- * skipped over. An error reply ends the run: a figure of refused requests would mean nothing.
+ * Counts complete RESP2 replies in a byte stream that may be split anywhere, skipping bulk
+ * payloads. An error reply aborts the run, because timing rejected requests is meaningless.
  *
  * <p>Owned by: one generator thread.
  */
 public final class ReplyCounter {
   private static final int LINE_MAX = 1 << 16;
 
-  /** Bytes of a bulk string, its line end included, that are still to come. */
+  /** Remaining bytes of the current bulk string, including its CRLF. */
   private long skip;
 
-  /** Replies still to come within the outermost array, plus the array itself. */
+  /** Values still needed to complete the current top-level reply. */
   private long nested = 1;
 
   private final StringBuilder line = new StringBuilder();
 
   /**
-   * Takes all that the buffer holds.
+   * Consumes the whole buffer.
    *
-   * @return how many replies were completed
-   * @throws IllegalStateException at an error reply, with its text
+   * @return the number of replies completed
+   * @throws IllegalStateException on an error reply, with its text
    */
   public int count(ByteBuffer in) {
     int whole = 0;
@@ -43,7 +43,7 @@ public final class ReplyCounter {
   }
 
   private int headLine(ByteBuffer in) {
-    // Nearly every reply lies whole in the buffer and is short.
+    // Fast path for the common case: a complete "+OK" in the buffer.
     if (line.isEmpty()
         && in.remaining() >= 5
         && in.get(in.position()) == '+'

@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * As many requests as one connection sends at once, encoded before the clock starts; before each
- * sending only the digits of the keys are written over. Owned by: one generator thread.
+ * One pipeline of requests, encoded before timing starts. Only the key digits are overwritten
+ * before each send. Owned by: one generator thread.
  */
 final class RequestBatch {
   private static final int DIGITS = 12;
   private static final int GROUP = 10_000;
 
-  /** Four decimal digits as they lie in memory. */
+  /** The four ASCII digits of each number, packed little-endian. */
   private static final int[] FOUR_DIGITS = new int[GROUP];
 
   static {
@@ -32,9 +32,9 @@ final class RequestBatch {
   private final KeyDraw keys;
 
   /**
-   * A batch of that many requests of one form, all with this value, which is ASCII.
+   * Encodes a batch of requests of one form, all with the given ASCII value.
    *
-   * @param first with which of the form's requests it begins, where it has several
+   * @param first the index of the first template, if the form has several
    */
   RequestBatch(Form form, int first, int requests, String value, KeyDraw keys) {
     StringBuilder text = new StringBuilder();
@@ -57,7 +57,7 @@ final class RequestBatch {
     this.keys = keys;
   }
 
-  /** The batch with new keys, from its first byte; to be written by the caller. */
+  /** Fills in new random keys and returns the rewound buffer for the caller to write. */
   ByteBuffer drawn() {
     for (int at : numbersAt) {
       long key = keys.next();
@@ -69,7 +69,7 @@ final class RequestBatch {
     return bytes.rewind();
   }
 
-  /** What is not yet written of it. */
+  /** The unwritten remainder of the batch. */
   ByteBuffer rest() {
     return bytes;
   }

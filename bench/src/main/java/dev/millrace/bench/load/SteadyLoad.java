@@ -10,8 +10,7 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.SingleWriterRecorder;
 
 /**
- * A constant rate that goes on in the background while other things are done to a server, with the
- * latencies of each part of that time apart.
+ * A constant-rate background load whose latencies can be read interval by interval.
  *
  * <p>Owned by: the thread that started it; the load's own threads end at {@link #close}.
  */
@@ -26,12 +25,12 @@ public final class SteadyLoad implements AutoCloseable {
   private volatile boolean ended;
 
   /**
-   * Starts it.
+   * Starts the load.
    *
-   * @param most requests after which it ends by itself, so that nothing runs for ever
+   * @param most the maximum number of requests, so that it cannot run forever
    */
   public SteadyLoad(ConstantRate load, double perSecond, long most) {
-    // What took longer than the histogram knows counts as its longest.
+    // Clamp to the histogram's maximum.
     running =
         thread.submit(() ->
             load.run(
@@ -42,10 +41,10 @@ public final class SteadyLoad implements AutoCloseable {
   }
 
   /**
-   * The latencies in microseconds since this was asked last, or since the start.
+   * The latencies in microseconds since the previous call, or since the start.
    *
-   * @throws IOException when the load has ended, which it does before {@link #close} only when
-   *     something failed or its bound was reached
+   * @throws IOException if the load has stopped early, after a failure or at its request limit, and
+   *     not by {@link #close}
    */
   public Histogram latencies() throws IOException, InterruptedException {
     if (running.isDone()) {
@@ -58,7 +57,7 @@ public final class SteadyLoad implements AutoCloseable {
     return recorder.getIntervalHistogram();
   }
 
-  /** Ends it, when what was sent is answered. */
+  /** Stops the load and waits for outstanding replies. */
   @Override
   public void close() {
     ended = true;

@@ -1,7 +1,7 @@
 package dev.millrace.bench.load;
 
 /**
- * What the clients of a {@link Load} send.
+ * The request pattern of a {@link Load}.
  *
  * @param pipeline how many requests a client sends before it waits for their replies
  */

@@ -18,9 +18,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Writes that are on two disks before they are answered, by voters and a leader, beside a server
- * alone, and beside a Redis whose clients wait for its replica; and how long nobody answers when
- * the leader is killed.
+ * Compares synchronous replication (writes fsynced on two nodes before they are acknowledged) with
+ * a standalone server and with Redis using WAIT. Also measures the downtime after the leader is
+ * killed.
  *
  * <p>Owned by: the main thread.
  */
@@ -52,7 +52,7 @@ final class Agreement implements Callable<Integer> {
     contest = new Contest(millrace, out);
   }
 
-  /** Servers that are measured as one, and what clients say to the first of them. */
+  /** A deployment under test, and the requests that clients send to its first server. */
   private static final class Side {
     final String title;
     final Form form;
@@ -66,7 +66,7 @@ final class Agreement implements Callable<Integer> {
       this.form = form;
     }
 
-    /** How many commands one write is. */
+    /** The number of commands per write. */
     int commands() {
       return form == Form.SET_WAIT ? 2 : 1;
     }
@@ -131,7 +131,7 @@ final class Agreement implements Callable<Integer> {
     return new MeasuredServer(contender, List.of(), directives);
   }
 
-  /** Two nodes, of which the one that leads comes first, and their voter, which comes last. */
+  /** Starts two nodes and a voter, listed in the order leader, follower, voter. */
   private Side voters(List<Side> sides) throws IOException, InterruptedException {
     Side side = new Side("Millrace, two nodes and a voter", Form.SET);
     sides.add(side);
@@ -148,7 +148,7 @@ final class Agreement implements Callable<Integer> {
     return side;
   }
 
-  /** A voter is told its own address, and so its port before it has one. */
+  /** A voter's configuration includes its own address, so the port is chosen before it starts. */
   private MeasuredServer voter(Contender millrace) throws IOException, InterruptedException {
     int port = MeasuredServer.freePort();
     return new MeasuredServer(
@@ -194,7 +194,9 @@ final class Agreement implements Callable<Integer> {
     }
   }
 
-  /** Kills who leads, and waits for the other to take a write; in order of time. */
+  /**
+   * Repeatedly kills the leader. Returns the sorted times until the other node accepted a write.
+   */
   private List<Double> killLeaders(Side group) throws IOException, InterruptedException {
     List<Double> times = new ArrayList<>();
     for (int i = 0; i < failovers; i++) {
@@ -218,7 +220,7 @@ final class Agreement implements Callable<Integer> {
     }
   }
 
-  /** Waits until one leads and the other has all that it told; the leader is the first then. */
+  /** Waits for a leader with an in-sync follower, and moves the leader to the front of the list. */
   private void awaitBoth(Side group) throws IOException, InterruptedException {
     await(
         group,
@@ -238,7 +240,7 @@ final class Agreement implements Callable<Integer> {
         });
   }
 
-  /** Something that may fail until it is so. */
+  /** A condition to poll for. */
   private interface Condition {
     boolean holds() throws IOException;
   }

@@ -18,8 +18,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * How fast a replica applies what it has missed. One stock master has both as replicas; both stand
- * still while it is written to, and then go on one after the other.
+ * Measures how fast a replica applies missed writes. The contenders replicate from one stock
+ * master. They are paused during the writes and then resumed one at a time.
  *
  * <p>Owned by: the main thread.
  */
@@ -54,7 +54,7 @@ final class Apply implements Callable<Integer> {
     contest = new Contest(millrace, out);
   }
 
-  /** A replica, and what each round took it. */
+  /** A replica with its elapsed time and CPU time for each round. */
   private record Follower(
       MeasuredServer server, Replica replica, List<Double> seconds, List<Double> micros) {
     static Follower of(MeasuredServer server) throws IOException {
@@ -90,7 +90,7 @@ final class Apply implements Callable<Integer> {
         for (Follower each : followers) {
           each.awaitLevel(client);
         }
-        // The first round belongs to the JVM.
+        // Round 0 is JVM warm-up.
         for (int round = 0; round <= rounds; round++) {
           play(round, master, client, followers);
         }

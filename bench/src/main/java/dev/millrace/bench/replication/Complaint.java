@@ -18,8 +18,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The public complaint: a master that is written to at full speed while a slow replica copies its
- * dataset, and drops that replica again and again for the size of its output buffer.
+ * Reproduces the commonly reported full sync loop: a master under full write load repeatedly
+ * disconnects a slow, syncing replica for exceeding the output buffer limit.
  *
  * <p>Owned by: the main thread.
  */

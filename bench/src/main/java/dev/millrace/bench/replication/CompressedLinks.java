@@ -41,7 +41,7 @@ final class CompressedLinks implements Callable<Integer> {
   private static final double RANDOM_SECONDS_MAX = 10;
   private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** What can be measured; the constants are the words of {@code --only}. */
+  /** The measurements that {@code --only} can select. */
   enum Part {
     RANDOM,
     CATCHUP,
@@ -200,7 +200,7 @@ final class CompressedLinks implements Callable<Integer> {
     table.megabytes("catch-up: received, MB", replica.receivedBytes() - received);
   }
 
-  /** What a period of writes came to. */
+  /** The result of one write phase. */
   private record Load(long streamBytes, long lagNanosMax) {}
 
   /** Writes at a multiple of the link's rate, and samples the age of the oldest unapplied write. */
@@ -213,7 +213,7 @@ final class CompressedLinks implements Callable<Integer> {
       throws IOException, InterruptedException {
     long first = offset(client);
     long start = System.nanoTime();
-    // By the master's offset at a sample: the time of that sample.
+    // Maps each sampled master offset to the time of the sample.
     TreeMap<Long, Long> unapplied = new TreeMap<>();
     long lagNanosMax = 0;
     long sampleDue = 0;

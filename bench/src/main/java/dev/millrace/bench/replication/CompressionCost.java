@@ -16,8 +16,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * What {@code aof-compression} costs a write peak: latency at a given rate, and the throughput at
- * saturation. The settings alternate, each round on a new server.
+ * Measures the cost of {@code aof-compression} during a write peak: latency at a given rate, and
+ * throughput at saturation. The settings alternate, each round on a new server.
  *
  * <p>Owned by: the main thread.
  */
@@ -50,7 +50,7 @@ final class CompressionCost implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  /** A peak, and how many times smaller the segments were at its end. */
+  /** The result of a peak, and the segments' compression ratio at its end. */
   private record Peak(ShopLoad.Outcome outcome, double ratio) {
     double millisAt(double percentile) {
       return outcome.micros().getValueAtPercentile(percentile) / 1000.0;

@@ -21,15 +21,16 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * What all runs have in common: who takes part, what they are told, and what is written.
+ * Options and helpers shared by the replication benchmarks: contenders, their configuration, and
+ * test data.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 @SuppressWarnings("NullAway.Init") // picocli sets the command
 final class Contest {
   static final int MEGABYTE = 1_000_000;
 
-  /** What is waited after something that may have held a server up. */
+  /** Time to let a server settle after an operation that may have stalled it. */
   static final long SETTLE_MILLIS = 250;
 
   private static final long SEED = 20_26;
@@ -66,7 +67,7 @@ final class Contest {
   private final PrintStream out;
   private final PrintWriter progress = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
 
-  /** A contest of this Millrace, with tables written there. */
+  /** Benchmarks the given Millrace build and prints the tables to {@code out}. */
   Contest(Contender millrace, PrintStream out) {
     this.millrace = millrace;
     this.out = out;
@@ -88,7 +89,7 @@ final class Contest {
     return millrace.with(millrace.title(), directives(millraceDirectives));
   }
 
-  /** Millrace, and the others unless it is measured alone. */
+  /** Millrace, followed by the others unless {@code --millrace-only} is set. */
   List<Contender> contenders(Contender... others) {
     List<Contender> all = new ArrayList<>(List.of(millrace()));
     if (!millraceOnly) {
@@ -102,8 +103,8 @@ final class Contest {
   }
 
   /**
-   * Starts a master: a log forced once per second, nothing rewritten and no save points, so that
-   * nothing but what is measured disturbs it; and it does not wait for replicas when it ends.
+   * Starts a master with {@code appendfsync everysec}. AOF rewrites and save points are off so that
+   * they cannot disturb the measurement, and shutdown does not wait for replicas.
    */
   MeasuredServer start(Contender contender) throws IOException, InterruptedException {
     List<String> told = new ArrayList<>(Durability.EVERYSEC.directives());
@@ -112,9 +113,9 @@ final class Contest {
   }
 
   /**
-   * Starts a master with its default settings, apart from these directives and the user's.
+   * Starts a master with default settings, plus {@code changed} and the {@code --all} directives.
    *
-   * @param prefix what comes before its command line
+   * @param prefix the command prefix, such as taskset
    */
   MeasuredServer startWithDefaults(Contender contender, List<String> prefix, List<String> changed)
       throws IOException, InterruptedException {
@@ -124,7 +125,7 @@ final class Contest {
     return new MeasuredServer(contender, prefix, all);
   }
 
-  /** A sentence that names the run's non-default settings, which are these, and the user's. */
+  /** Describes the run's non-default settings: {@code changed} plus the user's overrides. */
   String describeSettings(List<String> changed) {
     List<String> all = new ArrayList<>(changed);
     all.addAll(allDirectives);
@@ -134,7 +135,7 @@ final class Contest {
         + ".";
   }
 
-  /** Sets so many keys. */
+  /** Sets the given number of keys and verifies the count. */
   void fill(MeasuredServer server, PlainClient client, long keys, int valueBytes)
       throws IOException {
     say("%s: writing %,d keys", server.contender().title(), keys);
@@ -144,7 +145,7 @@ final class Contest {
     }
   }
 
-  /** The load that sets these keys anew. */
+  /** A load that overwrites random keys. */
   ConstantRate writes(MeasuredServer server, long keys, int valueBytes) {
     return new ConstantRate(
         server.port(), connections, Form.SET, value(valueBytes), randomKeys(keys));
@@ -154,7 +155,9 @@ final class Contest {
     return KeyDraw.uniform(keys, new SplittableRandom(SEED));
   }
 
-  /** A value that does not compress: snapshots are as large as the dataset, as they mostly are. */
+  /**
+   * An incompressible value, so that snapshots are about as large as the dataset, as is typical.
+   */
   static String value(int bytes) {
     SplittableRandom random = new SplittableRandom(SEED);
     StringBuilder text = new StringBuilder(bytes);
@@ -164,7 +167,7 @@ final class Contest {
     return text.toString();
   }
 
-  /** Of an even number, the larger of both in the middle. */
+  /** For an even count, returns the upper of the two middle values. */
   static double median(List<Double> figures) {
     return figures.stream().sorted().toList().get(figures.size() / 2);
   }
@@ -173,14 +176,13 @@ final class Contest {
     return (long) (seconds * TimeUnit.SECONDS.toNanos(1));
   }
 
-  /** Refuses what cannot be measured. */
   void requirePositive(String option, double value) {
     if (!(value > 0)) {
       throw refused(option + " must be greater than 0");
     }
   }
 
-  /** What is thrown for options that make no sense: the user sees it with the usage. */
+  /** Creates the exception for invalid options, which picocli prints with the usage. */
   ParameterException refused(String why) {
     return new ParameterException(command.commandLine(), why);
   }
@@ -206,7 +208,7 @@ final class Contest {
     return all;
   }
 
-  /** A directive as command line arguments: a value of several words is several. */
+  /** Converts a directive to command-line arguments, splitting the value at spaces. */
   static List<String> directive(String name, String value) {
     List<String> words = new ArrayList<>(List.of("--" + name));
     words.addAll(List.of(value.split(" ", -1)));

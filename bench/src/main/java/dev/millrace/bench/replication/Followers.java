@@ -20,8 +20,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Three nodes with a voter: what a read on a follower costs, and what a slow follower does to
- * writes.
+ * Measures follower reads, and the effect of a slow follower on writes, with three nodes and a
+ * voter.
  *
  * <p>Owned by: the main thread.
  */
@@ -58,7 +58,7 @@ final class Followers implements Callable<Integer> {
   private final List<MeasuredServer> servers = new ArrayList<>();
   private final Table table = new Table();
 
-  /** One turn of a load, and the leader's CPU time for each of its requests. */
+  /** The result of one load run, with the leader's CPU time per request. */
   private record Turn(double p50Micros, double perSecond, double leaderMicros) {}
 
   Followers(Contender millrace, PrintStream out) {

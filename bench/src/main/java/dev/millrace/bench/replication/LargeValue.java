@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 
-/** The types of large value that a snapshot is measured with: how each is filled and written to. */
+/** The large value types used in snapshot benchmarks, with the commands to fill and modify each. */
 enum LargeValue {
   STRING,
   LIST,
@@ -19,7 +19,7 @@ enum LargeValue {
   STREAM,
   BLOOM;
 
-  /** About the size of one element. */
+  /** The approximate size of one element. */
   static final int ELEMENT_BYTES = 1000;
 
   private static final String KEY = "large";
@@ -48,7 +48,7 @@ enum LargeValue {
     return !client.answers(List.of(command(probe))).getFirst().startsWith("-ERR unknown command");
   }
 
-  /** Makes the value. Every entry of the stream is pending in a group. */
+  /** Creates the value. For a stream, every entry is also pending in a consumer group. */
   void fill(PlainClient client, long elements) throws IOException {
     if (this == BLOOM) {
       long capacity = (long) (elements * ELEMENT_BYTES * BLOOM_ITEMS_PER_BYTE);
@@ -75,9 +75,7 @@ enum LargeValue {
     };
   }
 
-  /**
-   * The write with this number: to a random part or to an end, and the size stays about the same.
-   */
+  /** The n-th write. It modifies a random element or one end, keeping the size roughly constant. */
   String write(long number, long elements, SplittableRandom random) {
     long element = random.nextLong(elements);
     String offset = Long.toString(element * ELEMENT_BYTES);
@@ -93,7 +91,7 @@ enum LargeValue {
           switch (turn) {
             case 0 -> add(element);
             case 1 -> command("LPOP", KEY);
-            // An index far from both ends would measure the search for it.
+            // An index far from both ends would mostly measure list traversal.
             default ->
                 command(
                     "LSET", KEY, Long.toString(element % Math.min(elements / 2, 10_000)), ELEMENT);
@@ -112,7 +110,9 @@ enum LargeValue {
     };
   }
 
-  /** In a script that returns a number, because {@link PlainClient} reads no arrays. */
+  /**
+   * Wraps XCLAIM in a script that returns a number, because {@link PlainClient} cannot read arrays.
+   */
   private static String claim(long element, long consumer) {
     return command(
         "EVAL",

@@ -8,10 +8,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that writes to a {@link LargeValue} at a constant rate, one command at a time, and keeps
- * its longest wait for a reply.
+ * A client that writes to a {@link LargeValue} at a constant rate, one command at a time, and
+ * records the maximum latency.
  *
- * <p>A thread of its own writes; any thread may ask.
+ * <p>Writes on its own thread; any thread may read the result.
  */
 final class LargeValueWriter implements AutoCloseable {
   private static final long SEED = 20_26;

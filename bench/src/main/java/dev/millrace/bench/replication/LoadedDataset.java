@@ -9,10 +9,9 @@ import java.io.IOException;
 import picocli.CommandLine.Option;
 
 /**
- * A dataset whose keys are written all over again at a constant rate: the options of it, and the
- * writing.
+ * Options and write load for a dataset whose keys are overwritten at a constant rate.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class LoadedDataset {
   private static final int FULL_SPEED_PIPELINE = 16;
@@ -60,7 +59,7 @@ final class LoadedDataset {
     contest.fill(server, client, keys(), valueBytes);
   }
 
-  /** Sends so many of the same writes as fast as the server accepts them. */
+  /** Sends the given number of writes as fast as the server accepts them. */
   void writeAtFullSpeed(Contest contest, MeasuredServer server, long writes) throws IOException {
     new ClosedLoop(
             server.port(),
@@ -72,7 +71,7 @@ final class LoadedDataset {
         .run(writes);
   }
 
-  /** Begins to write; the load ends by itself after so long. */
+  /** Starts the write load, which stops after {@code secondsMax} at the latest. */
   SteadyLoad write(Contest contest, MeasuredServer server, double secondsMax) {
     return new SteadyLoad(
         contest.writes(server, keys(), valueBytes), rate, (long) (rate * secondsMax));

@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks four times a second at the memory of a server and keeps the highest figures.
+ * Samples a server's memory usage four times per second and records the peaks.
  *
- * <p>A thread of its own looks; anyone may ask.
+ * <p>Samples on its own thread; any thread may read the results.
  */
 final class MemoryWatch implements AutoCloseable {
   private static final long LOOK_MILLIS = 250;
@@ -17,13 +17,13 @@ final class MemoryWatch implements AutoCloseable {
   private static final long END_MILLIS_MAX = 5_000;
 
   /**
-   * Figures of one moment, or the highest of several.
+   * One sample, or the peaks of several.
    *
    * @param usedBytes the server's own {@code used_memory}
    * @param residentBytes resident memory of its process, without children
-   * @param copiedBytes what INFO says that a child's snapshot made it copy
-   * @param togetherBytes memory of the process and its children, shared pages counted once; 0 when
-   *     not asked for
+   * @param copiedBytes copy-on-write bytes caused by a forked snapshot, according to INFO
+   * @param togetherBytes memory of the process and its children, shared pages counted once; 0 if
+   *     not sampled
    */
   record Figures(long usedBytes, long residentBytes, long copiedBytes, long togetherBytes) {
     static final Figures NONE = new Figures(0, 0, 0, 0);
@@ -47,10 +47,10 @@ final class MemoryWatch implements AutoCloseable {
   private volatile boolean ended;
 
   /**
-   * Begins to look.
+   * Starts sampling.
    *
-   * @param withChildren once a second also at the pages of the process and its children, which
-   *     costs the kernel some hundredths of a second for gigabytes
+   * @param withChildren whether to also walk the pages of the process and its children once per
+   *     second, which costs the kernel tens of milliseconds for gigabytes
    */
   MemoryWatch(MeasuredServer server, boolean withChildren) throws IOException {
     this.server = server;
@@ -68,7 +68,7 @@ final class MemoryWatch implements AutoCloseable {
     } catch (IOException e) {
       failed(e);
     } catch (InterruptedException e) {
-      // Ended: it sleeps most of the time.
+      // Interrupted by close().
     }
   }
 
@@ -88,13 +88,13 @@ final class MemoryWatch implements AutoCloseable {
     return now;
   }
 
-  /** Forgets the highest figures; returns those of this moment, the first to be kept anew. */
+  /** Resets the peaks to a fresh sample and returns it. */
   synchronized Figures restart() throws IOException {
     highest = Figures.NONE;
     return look(true);
   }
 
-  /** The highest figures since {@link #restart}, this moment's included. */
+  /** The peaks since {@link #restart}, including a fresh sample. */
   synchronized Figures highest() throws IOException {
     if (failure != null) {
       throw new IOException("cannot read the memory usage", failure);

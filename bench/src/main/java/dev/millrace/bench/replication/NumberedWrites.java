@@ -11,10 +11,10 @@ import java.util.stream.IntStream;
  * The writes of one client and when each was acknowledged. Write {@code n} sets key {@code n %
  * keys} to a value that begins with {@code n}, so the keys show exactly which writes a crash lost.
  *
- * <p>Owned by: the client's thread, and after it has ended by the thread of the run.
+ * <p>Owned by: the client's thread until it ends, then the benchmark's main thread.
  */
 final class NumberedWrites {
-  /** The writes that are sent, and acknowledged, together. */
+  /** The number of writes that are sent and acknowledged together. */
   static final int PIPELINE = 16;
 
   /** The length of the number at the start of each value. */

@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * A replica that was level goes away while its master is written to, and comes back: how long until
- * it is level again, what that takes, and what the master's clients feel of it.
+ * Disconnects a caught-up replica while its master takes writes, then reconnects it. Measures the
+ * catch-up time, the resources used, and the latency for the master's clients.
  *
  * <p>Owned by: the main thread.
  */
@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
     description = "Disconnect a replica while its master takes writes, then reconnect it.")
 @SuppressWarnings("NullAway.Init") // picocli sets the command
 final class Outage implements Callable<Integer> {
-  /** What a SET takes in the replication stream besides its value, rounded up. */
+  /** Replication stream bytes per SET, excluding the value, rounded up. */
   private static final int SET_OVERHEAD_BYTES = 50;
 
   private static final int RECONNECT_SECONDS = 5;
@@ -81,7 +81,9 @@ final class Outage implements Callable<Integer> {
     contest = new Contest(millrace, out);
   }
 
-  /** What the replica has missed at the end of the outage, and what the master holds then. */
+  /**
+   * The bytes the replica missed, and the master's memory and disk usage, at the end of the outage.
+   */
   private record Held(
       long missedBytes,
       long backlogLimitBytes,
@@ -89,7 +91,7 @@ final class Outage implements Callable<Integer> {
       long diskBytes,
       MemoryWatch.Figures memory) {}
 
-  /** What the run gave for one contender. */
+  /** The results for one contender. */
   private record Outcome(
       OptionalLong levelNanos,
       long fullSyncs,
@@ -111,7 +113,7 @@ final class Outage implements Callable<Integer> {
     Table table = new Table();
     measure(contest.millrace(), contest.redisServer(), table);
     for (Contender peer : others) {
-      // A peer is its own replica, because an older server cannot load a newer one's RDB.
+      // The replica runs the peer's own binary, because an older server cannot load a newer RDB.
       String replica = peer.program().getFirst();
       measure(peer.with(peer.title() + ", default backlog", List.of()), replica, table);
       measure(
@@ -125,7 +127,9 @@ final class Outage implements Callable<Integer> {
     return 0;
   }
 
-  /** Holds what the replica misses and little more, so that its memory is not overstated. */
+  /**
+   * A backlog just large enough for the outage, so that the peer's memory use is not overstated.
+   */
   private long sufficientBacklogMegabytes() {
     double writes = dataset.rate() * (seconds + RECONNECT_SECONDS);
     double bytes = writes * (dataset.valueBytes() + SET_OVERHEAD_BYTES) * BACKLOG_HEADROOM;
@@ -149,7 +153,7 @@ final class Outage implements Callable<Integer> {
         contest.describeSettings(List.of()));
   }
 
-  /** How this run differs from the full one, so that its figures are not taken for that one's. */
+  /** Describes how this run was scaled, so that its results are not mistaken for a full run's. */
   private String scaling() {
     List<String> changes = new ArrayList<>();
     for (String name : SCALE_OPTIONS) {
@@ -236,7 +240,7 @@ final class Outage implements Callable<Integer> {
               memory.restart());
       contest.say("%s: the replica reconnects", title);
       Thread.sleep(Contest.SETTLE_MILLIS);
-      load.latencies(); // what the look at memory may have held up belongs to neither part
+      load.latencies(); // discard latencies that memory sampling may have inflated
       replica.resume();
       OptionalLong level = replica.awaitLevel(client, Contest.nanos(levelSeconds));
       Histogram returning = load.latencies();

@@ -6,9 +6,9 @@ import java.util.List;
 import picocli.CommandLine.Option;
 
 /**
- * The servers that a run compares Millrace with.
+ * The servers that Millrace is compared with.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class Peers {
   @Option(

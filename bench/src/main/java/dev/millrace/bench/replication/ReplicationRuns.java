@@ -8,8 +8,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ParseResult;
 
 /**
- * The command line of {@code bench/replication}: runs of a master and a stock replica, Millrace and
- * Redis one after the other, and one table for both.
+ * The {@code bench/replication} command. It benchmarks Millrace and Redis in turn, each as a master
+ * with a stock replica, and prints one table for both.
  *
  * <p>Owned by: the main thread.
  */
@@ -20,12 +20,12 @@ import picocli.CommandLine.ParseResult;
 public final class ReplicationRuns {
   private ReplicationRuns() {}
 
-  /** Does one run. */
+  /** Runs the benchmark named by the arguments. */
   public static void main(String[] arguments) throws IOException {
     System.exit(commandLine(Contender.millrace(), System.out).execute(arguments));
   }
 
-  /** The command line with this Millrace as contender, tables written there. */
+  /** Builds the command for the given Millrace build. Tables are printed to {@code out}. */
   static CommandLine commandLine(Contender millrace, PrintStream out) {
     return new CommandLine(new ReplicationRuns())
         .addSubcommand(new Apply(millrace, out))
@@ -44,7 +44,7 @@ public final class ReplicationRuns {
         .setExecutionExceptionHandler(ReplicationRuns::explain);
   }
 
-  /** A run that cannot be done says why; only a programming error gets a stack trace. */
+  /** Prints a plain message for I/O failures; only programming errors get a stack trace. */
   private static int explain(Exception failure, CommandLine run, ParseResult parsed)
       throws Exception {
     if (!(failure instanceof IOException)) {

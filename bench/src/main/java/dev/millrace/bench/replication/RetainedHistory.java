@@ -74,7 +74,7 @@ final class RetainedHistory implements Callable<Integer> {
     return (long) (retentionMegabytes * Contest.MEGABYTE);
   }
 
-  /** Returns the least history, in bytes. */
+  /** Returns the minimum retained history, in bytes. */
   private long measure(String compression, ShopLoad load, Table table)
       throws IOException, InterruptedException {
     Contender contender = CompressionCost.contender(contest, compression);

@@ -45,7 +45,7 @@ final class SendingCost {
         PlainClient client = new PlainClient(master.port())) {
       contest.say("writing %,d bytes", bytes);
       shop.write(client, bytes);
-      // The rewrite ends the last segment, and lets all before it be compressed.
+      // The rewrite seals the last segment and makes the older segments eligible for compression.
       client.call("BGREWRITEAOF");
       await("the rewrite", () -> client.info("persistence", "aof_rewrite_in_progress") == 0);
       measure("plain segments", master, client);
@@ -82,7 +82,7 @@ final class SendingCost {
     }
   }
 
-  /** Returns how many bytes came. The master ignores a capability that it does not know. */
+  /** Returns the number of bytes received. The master ignores an unknown capability. */
   private static long receive(MeasuredServer master, PlainClient client, String capability)
       throws IOException {
     Map<String, String> before = client.info("replication");
@@ -110,7 +110,7 @@ final class SendingCost {
             throw new EOFException("the master closed the link");
           }
           received += count;
-          // Otherwise a long transfer would end at repl-timeout.
+          // Send a keepalive, or a long transfer would hit repl-timeout.
           if (received / (64 << 20) != (received - count) / (64 << 20)) {
             socket.getOutputStream().write('\n');
           }

@@ -17,11 +17,11 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Sends {@link ShopWrites} in pipelines, on a schedule or as fast as the server takes them. The
- * writes are generated once and repeated, so the clients need little CPU time. A repetition is too
- * far back to help a compressor.
+ * Sends {@link ShopWrites} in pipelines, at a fixed rate or at full speed. The writes are generated
+ * once and replayed, so the clients need little CPU time. Repeats are too far apart to help a
+ * compressor.
  *
- * <p>Owned by: the thread of the run. Each client has its own thread.
+ * <p>Owned by: the benchmark's main thread. Each client has its own thread.
  */
 final class ShopLoad {
   static final int CLIENTS = 4;
@@ -32,7 +32,7 @@ final class ShopLoad {
   private static final int SESSION_BYTES = 620;
   private static final long SEED = 1;
 
-  /** The latency of a pipeline counts from the time it was due. */
+  /** A pipeline's latency is measured from its scheduled time. */
   record Outcome(double writesPerSecond, Histogram micros) {}
 
   private final int sessions;

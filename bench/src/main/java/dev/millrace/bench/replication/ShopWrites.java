@@ -47,7 +47,7 @@ final class ShopWrites {
   void write(PlainClient client, long bytes) throws IOException {
     long end = offset(client) + bytes;
     for (long left = bytes; left > 0; left = end - offset(client)) {
-      // No command is as long as 1000 bytes.
+      // Every command is shorter than 1000 bytes.
       client.fill(Math.max(BATCH, left / 1000), _ -> next());
     }
   }
@@ -94,7 +94,7 @@ final class ShopWrites {
         Integer.toString(random.nextInt(512)));
   }
 
-  /** A write of the session with this number. */
+  /** The SET command for the given session. */
   String session(long number) {
     SplittableRandom own = new SplittableRandom(number);
     String key = "session:" + HexFormat.of().formatHex(bytes(16, own));
@@ -134,7 +134,7 @@ final class ShopWrites {
     return "/" + any(PAGES, random) + "/" + random.nextInt(1 << 17);
   }
 
-  /** A number below {@code bound}; the higher the power, the more often a small one. */
+  /** A random number below {@code bound}. A higher power skews it more toward zero. */
   private int skewed(int bound, int power) {
     return (int) (bound * Math.pow(random.nextDouble(), power));
   }

@@ -23,9 +23,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Slots of a cluster's master, with all of its dataset, go to another master while clients write:
- * Millrace's by CLUSTER MIGRATION, Redis's by redis-cli. Both datasets together must be the same
- * before and after, and no confirmed write may be missing.
+ * Migrates the slots that hold a master's whole dataset to another master under write load: with
+ * CLUSTER MIGRATION on Millrace, with redis-cli on Redis. Verifies that the combined dataset is
+ * unchanged and that no acknowledged write is lost.
  *
  * <p>Owned by: the main thread.
  */
@@ -108,7 +108,7 @@ final class SlotMove implements Callable<Integer> {
     Table table = new Table();
     for (int i = 0; i < contenders.size(); i++) {
       table.contender(contenders.get(i).title());
-      // Millrace is the first of them.
+      // Millrace is the first contender.
       measure(contenders.get(i), i == 0 ? this::asAWhole : this::keyByKey, table);
     }
     contest.print(
@@ -132,13 +132,13 @@ final class SlotMove implements Callable<Integer> {
     return Math.max(1, (long) (gigabytes * 1e9 / valueBytes));
   }
 
-  /** One way to give slots to the second node. */
+  /** A method of migrating slots to the second node. */
   @FunctionalInterface
   private interface Way {
     /**
-     * Does it.
+     * Migrates the slots.
      *
-     * @return what the table says of how long writes to the slots were held back
+     * @return the table cell for how long writes to the slots were paused
      */
     String move(List<MeasuredServer> nodes) throws IOException, InterruptedException;
   }
@@ -158,7 +158,7 @@ final class SlotMove implements Callable<Integer> {
       try (SlotWriters writers =
           new SlotWriters(nodes.stream().map(MeasuredServer::port).toList(), rate)) {
         sleep(undisturbedSeconds);
-        writers.latencies(); // as long again is not counted: the JVMs compile what is hot
+        writers.latencies(); // discard the JIT warm-up period
         sleep(undisturbedSeconds);
         Histogram undisturbed = writers.latencies();
         contest.say("%s: migrating the slots", contender.title());
@@ -192,7 +192,7 @@ final class SlotMove implements Callable<Integer> {
     TimeUnit.MILLISECONDS.sleep((long) (seconds * 1000));
   }
 
-  /** Writes the keys, and the hash, all of them in the slots that will move. */
+  /** Writes the keys and the large hash, all in slots that will be migrated. */
   private void fill(MeasuredServer source) throws IOException {
     contest.say("%s: writing %,d keys", source.name(), keys());
     String value = Contest.value(valueBytes);
@@ -214,7 +214,7 @@ final class SlotMove implements Callable<Integer> {
     return ClusterNodes.slot(key) < slots;
   }
 
-  /** By Millrace's command, with the source killed midway when that is wished. */
+  /** Migrates with CLUSTER MIGRATION, killing the source midway if {@code --kill-after} is set. */
   private String asAWhole(List<MeasuredServer> nodes) throws IOException, InterruptedException {
     int target = nodes.getLast().port();
     ask(target, "cluster", "migration", "import", "0", Integer.toString(slots - 1));
@@ -234,13 +234,13 @@ final class SlotMove implements Callable<Integer> {
     return status(target, "write_pause_ms");
   }
 
-  /** One field of what the target says of the move. */
+  /** Reads one field of the target's CLUSTER MIGRATION STATUS reply. */
   private String status(int target, String field) throws IOException, InterruptedException {
     List<String> lines = ask(target, "cluster", "migration", "status", "all").lines().toList();
     return lines.get(lines.indexOf(field) + 1);
   }
 
-  /** As every cluster can. */
+  /** Migrates with {@code redis-cli --cluster reshard}, which works on any cluster. */
   private String keyByKey(List<MeasuredServer> nodes) throws IOException, InterruptedException {
     int source = nodes.getFirst().port();
     run(
@@ -263,7 +263,7 @@ final class SlotMove implements Callable<Integer> {
     return run(arguments.toArray(String[]::new));
   }
 
-  /** What redis-cli says, without the line end. */
+  /** Runs redis-cli and returns its trimmed output. */
   private String run(String... arguments) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of(redisCli));
     command.addAll(List.of(arguments));
@@ -276,7 +276,7 @@ final class SlotMove implements Callable<Integer> {
     return said.strip();
   }
 
-  /** The source deletes what it has given away a little later. */
+  /** Polls, because the source deletes the migrated keys asynchronously. */
   private static void awaitDigest(List<MeasuredServer> nodes, BigInteger wanted)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + DELETED_NANOS_MAX;
@@ -292,8 +292,8 @@ final class SlotMove implements Callable<Integer> {
   }
 
   /**
-   * That of the keys of both nodes, whoever has which: a server's is that of its database's number
-   * XOR those of its keys, or 0 without any.
+   * A digest of all keys, independent of which node holds them. A server's digest is the XOR of the
+   * digests of its database number and its keys, or 0 if it is empty.
    */
   private static BigInteger digest(List<MeasuredServer> nodes) throws IOException {
     BigInteger all = BigInteger.ZERO;

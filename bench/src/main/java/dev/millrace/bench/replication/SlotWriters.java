@@ -22,11 +22,11 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Clients of a cluster of two nodes that write at a constant rate, some keys at once, and go where
- * they are sent. Each has keys of its own and knows what was confirmed of them last. Latency counts
- * from when the writes were due until the last of them is confirmed, whatever comes between.
+ * Clients that send pipelined writes to a two-node cluster at a constant rate and follow redirects.
+ * Each has its own keys and tracks their last acknowledged values. Latency is measured from a
+ * pipeline's scheduled time to its last acknowledgement, including redirects and retries.
  *
- * <p>Owned by: the thread that started them.
+ * <p>Owned by: the thread that started the clients.
  */
 final class SlotWriters implements AutoCloseable {
   private static final String ASKING = PlainClient.command("ASKING");
@@ -47,9 +47,9 @@ final class SlotWriters implements AutoCloseable {
   private volatile boolean ended;
 
   /**
-   * Starts them.
+   * Starts the clients.
    *
-   * @param ports those of both nodes, first that of the one which has all slots
+   * @param ports the ports of both nodes; the first node initially owns all slots
    */
   SlotWriters(List<Integer> ports, double perSecond) {
     this.ports = ports;
@@ -66,7 +66,7 @@ final class SlotWriters implements AutoCloseable {
     }
   }
 
-  /** The latencies in microseconds since this was asked last. */
+  /** The latencies in microseconds since the previous call. */
   Histogram latencies() throws IOException, InterruptedException {
     for (Future<?> client : running) {
       if (client.isDone()) {
@@ -85,10 +85,10 @@ final class SlotWriters implements AutoCloseable {
   }
 
   /**
-   * Ends them, reads what they wrote and deletes it.
+   * Stops the clients, then verifies and deletes their keys.
    *
-   * @return how many keys they have written
-   * @throws IOException when a key has not the value that was confirmed last
+   * @return the number of keys written
+   * @throws IOException if a key does not have its last acknowledged value
    */
   long take() throws IOException, InterruptedException {
     ended = true;
@@ -109,7 +109,7 @@ final class SlotWriters implements AutoCloseable {
     }
   }
 
-  /** One of them, with a connection to each node. */
+  /** One client, with a connection to each node. */
   private final class Client implements AutoCloseable {
     private final int number;
     private final SplittableRandom random;
@@ -145,7 +145,7 @@ final class SlotWriters implements AutoCloseable {
       }
     }
 
-    /** Writes some keys, each as often as it takes. */
+    /** Writes a batch of random keys, retrying until all are acknowledged. */
     private void write(long due) throws IOException {
       writes++;
       Set<Integer> left = new HashSet<>();
@@ -167,9 +167,9 @@ final class SlotWriters implements AutoCloseable {
     }
 
     /**
-     * Writes keys whose slots a node has, and those that it says are at the other one there.
+     * Sends the writes to the slot owner and follows ASK redirects to the other node.
      *
-     * @param left loses what is confirmed
+     * @param left the pending keys; acknowledged keys are removed
      */
     private void attempt(int port, List<Integer> keys, Set<Integer> left) throws IOException {
       List<Integer> elsewhere = new ArrayList<>();
@@ -208,7 +208,7 @@ final class SlotWriters implements AutoCloseable {
       }
     }
 
-    /** Nothing when the node does not answer: then it is connected to anew the next time. */
+    /** Returns an empty list if the node is unreachable. The next call reconnects. */
     private List<String> answers(int port, List<String> commands) throws IOException {
       if (commands.isEmpty()) {
         return commands;
@@ -233,7 +233,7 @@ final class SlotWriters implements AutoCloseable {
       return "what was written the " + write + "th time by a client that remembers";
     }
 
-    /** Reads and deletes its keys; returns how many there were. */
+    /** Verifies and deletes this client's keys, and returns their count. */
     long take() throws IOException {
       long keys = 0;
       for (int key = 0; key < KEYS_OF_EACH; key++) {

@@ -166,7 +166,9 @@ final class SlowVolume implements Callable<Integer> {
     }
   }
 
-  /** A server that bypasses the library would have the figures of a fast volume. */
+  /**
+   * Checks that throttling took effect; a server that bypasses LD_PRELOAD would see a fast volume.
+   */
   private void requireSlowed(Contender contender, ThrottledVolume volume, WritePeak.Outcome peak)
       throws IOException {
     if (volume.delayedFsyncs() == 0) {

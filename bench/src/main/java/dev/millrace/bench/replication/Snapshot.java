@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * A BGSAVE while a server is written to: what its clients feel of it, and what memory it takes.
+ * Measures client latency and memory usage during a BGSAVE under write load.
  *
  * <p>Owned by: the main thread.
  */
@@ -99,7 +99,7 @@ final class Snapshot implements Callable<Integer> {
         MemoryWatch.Figures before = memory.restart();
         contest.say("%s: taking the snapshot", contender.title());
         Thread.sleep(Contest.SETTLE_MILLIS);
-        load.latencies(); // what the look at memory may have held up belongs to neither part
+        load.latencies(); // discard latencies that memory sampling may have inflated
         long nanos = save(client);
         Histogram during = load.latencies();
         MemoryWatch.Figures highest = memory.highest();
@@ -157,8 +157,8 @@ final class Snapshot implements Callable<Integer> {
       writer.takeLongestMillis();
       long nanos = save(client);
       Thread.sleep(Contest.SETTLE_MILLIS);
-      // Redis's own process does not grow by the pages that it copies: its child keeps the
-      // originals.
+      // Copy-on-write does not increase Redis's own RSS, because the child keeps the original
+      // pages.
       long growth =
           server.facts().residentPeakBytes()
               - before
@@ -182,14 +182,14 @@ final class Snapshot implements Callable<Integer> {
   }
 
   /** Takes a snapshot; returns how long that took. */
-  @SuppressWarnings("BusyWait") // there is nothing to be told by
+  @SuppressWarnings("BusyWait") // INFO can only be polled
   private long save(PlainClient client) throws IOException, InterruptedException {
     long savesBefore = client.info("persistence", "rdb_saves");
     long start = System.nanoTime();
     client.call("BGSAVE");
     while (true) {
       Map<String, String> seen = client.info("persistence");
-      // The count goes up when a snapshot begins.
+      // rdb_saves is incremented when a snapshot starts.
       if (PlainClient.number(seen, "rdb_saves") > savesBefore
           && PlainClient.number(seen, "rdb_bgsave_in_progress") == 0) {
         if (!"ok".equals(seen.get("rdb_last_bgsave_status"))) {

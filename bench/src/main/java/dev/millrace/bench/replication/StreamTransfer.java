@@ -28,9 +28,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The whole stream by PSYNC, from segment files, and the same files by nothing but sendfile: how
- * near a resync comes to what the machine can do. Both are read by the same reader, which drops
- * what it reads, over loopback, in turn.
+ * Compares a PSYNC of the whole stream from segment files with a bare sendfile of the same files,
+ * to show how close a resync gets to the hardware limit. The two alternate over loopback, with the
+ * same reader, which discards the data.
  *
  * <p>Owned by: the main thread.
  */
@@ -65,7 +65,7 @@ final class StreamTransfer implements Callable<Integer> {
     contest.requirePositive("--gigabytes", gigabytes);
     contest.requirePositive("--value-bytes", valueBytes);
     contest.requirePositive("--rounds", rounds);
-    // Memory must not hold what the files are to send.
+    // Keep the backlog small so that the stream is served from disk.
     Contender contender =
         contest.millrace().with("Millrace", Contest.directive("repl-backlog-size", "1mb"));
     try (MeasuredServer server = contest.start(contender);
@@ -76,7 +76,7 @@ final class StreamTransfer implements Callable<Integer> {
       client.fill(
           commands,
           i -> PlainClient.command("SET", String.format(Locale.ROOT, "key:%d", i % KEYS), value));
-      // The answer to the last command says that the files hold all of it.
+      // With appendfsync always, the last reply guarantees that the whole stream is on disk.
       client.fill(1, i -> PlainClient.command("CONFIG", "SET", "appendfsync", "always"));
       client.fill(1, i -> PlainClient.command("SET", "last", value));
       Map<String, String> replication = client.info("replication");
@@ -84,7 +84,7 @@ final class StreamTransfer implements Callable<Integer> {
       String history = replication.getOrDefault("master_replid", "");
       List<Path> segments = segments(server.directory());
 
-      bare(segments, bytes); // its first time belongs to the JVM
+      bare(segments, bytes); // JVM warm-up
       long first = psync(server, client, history, bytes);
       double[] ratios = new double[rounds];
       long[] bareNanos = new long[rounds];
@@ -132,7 +132,7 @@ final class StreamTransfer implements Callable<Integer> {
     }
   }
 
-  /** How long the whole stream takes by PSYNC, from the request to the last byte. */
+  /** Times a PSYNC of the whole stream, from the request to the last byte. */
   private static long psync(MeasuredServer server, PlainClient client, String history, long bytes)
       throws IOException {
     long fullBefore = client.info("stats", "sync_full");
@@ -153,7 +153,7 @@ final class StreamTransfer implements Callable<Integer> {
     return nanos;
   }
 
-  /** How long the same bytes take from files, from the connection to the last byte. */
+  /** Times a bare sendfile of the same bytes, from connecting to the last byte. */
   private static long bare(List<Path> segments, long bytes)
       throws IOException, InterruptedException {
     try (ServerSocketChannel listener = ServerSocketChannel.open()) {
@@ -189,7 +189,7 @@ final class StreamTransfer implements Callable<Integer> {
       long left = bytes;
       for (Path segment : segments) {
         try (FileChannel file = FileChannel.open(segment)) {
-          // The last one may be prepared beyond what is written.
+          // The last segment may be preallocated beyond the written data.
           long end = Math.min(file.size(), left);
           for (long at = 0; at < end; ) {
             at += file.transferTo(at, end - at, socket);

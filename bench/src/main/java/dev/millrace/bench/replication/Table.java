@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Figures by contender, as Markdown: a row for each figure, a column for each contender.
+ * A Markdown table with a row per metric and a column per contender.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class Table {
   private static final double MEGABYTE = 1e6;
@@ -23,7 +23,7 @@ final class Table {
     contenders.add(title);
   }
 
-  /** A figure of the contender begun last. */
+  /** Sets a metric in the current contender's column. */
   void put(String figure, String value) {
     List<String> row = rows.computeIfAbsent(figure, name -> new ArrayList<>());
     while (row.size() < contenders.size() - 1) {
@@ -44,7 +44,7 @@ final class Table {
     put(figure, String.format(Locale.ROOT, "%,.2f", value));
   }
 
-  /** A time that may have been longer than was waited. */
+  /** Sets a duration, or "never" if the wait timed out. */
   void seconds(String figure, OptionalLong nanos) {
     if (nanos.isPresent()) {
       put(figure, String.format(Locale.ROOT, "%,.2f", nanos.getAsLong() / 1e9));
@@ -53,7 +53,7 @@ final class Table {
     }
   }
 
-  /** The table, with a head of its own. */
+  /** Renders the table below the given heading. */
   String markdown(String head) {
     StringBuilder text = new StringBuilder(head).append("\n\n| |");
     contenders.forEach(title -> text.append(' ').append(title).append(" |"));

@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A link to a server of this machine that carries only so many bytes a second from the server to
- * its client. Its buffers are small, so that the server feels at once how slow it is.
+ * A proxy to a local server that limits server-to-client bandwidth. Its buffers are small, so that
+ * the server sees backpressure immediately.
  *
- * <p>Threads: one accepts, two carry each connection; all end at {@link #close}, which is the
- * owner's to call.
+ * <p>Threads: one acceptor, and two per connection. The owner must call {@link #close} to stop
+ * them.
  */
 final class ThrottledLink implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 * 1024;
@@ -39,12 +39,12 @@ final class ThrottledLink implements AutoCloseable {
     Thread.ofPlatform().daemon().name("link-accept").start(this::accept);
   }
 
-  /** Where to connect to instead of the server's own port. */
+  /** The proxy's listening port. */
   int port() {
     return listener.getLocalPort();
   }
 
-  /** How often the server has closed a connection. */
+  /** The number of connections that the server has closed. */
   int drops() {
     return drops.get();
   }
@@ -73,7 +73,8 @@ final class ThrottledLink implements AutoCloseable {
         Thread.ofPlatform().daemon().name("link-down").start(() -> carryDown(server, client));
         Thread.ofPlatform().daemon().name("link-up").start(() -> carryUp(client, server));
       } catch (IOException e) {
-        // The link was closed, or the server is gone; then the run fails where it asks the server.
+        // The proxy was closed, or the server is down, which the benchmark's next request will
+        // detect.
         return;
       }
     }
@@ -84,7 +85,7 @@ final class ThrottledLink implements AutoCloseable {
         server) {
       client.getInputStream().transferTo(server.getOutputStream());
     } catch (IOException e) {
-      // Either side is gone: both are closed, which the other direction sees.
+      // One side disconnected. Closing both sockets also stops the opposite direction.
     } finally {
       forget(client, server);
     }
@@ -109,7 +110,7 @@ final class ThrottledLink implements AutoCloseable {
         n = read(in, buffer, left);
       }
     } catch (IOException e) {
-      // The client is gone.
+      // The client disconnected.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
@@ -117,7 +118,7 @@ final class ThrottledLink implements AutoCloseable {
     }
   }
 
-  /** Counts the server's closing, which ends in a reset when it leaves something unread. */
+  /** Counts a close by the server, which appears as EOF, or as a reset if it left data unread. */
   private int read(InputStream in, byte[] buffer, long left) throws IOException {
     int n = -1;
     try {
@@ -135,7 +136,7 @@ final class ThrottledLink implements AutoCloseable {
     sockets.remove(server);
   }
 
-  /** Time that was not used is not made up for, but for one slice of it. */
+  /** Unused bandwidth carries over for at most one slice. */
   private static long awaitNextSlice(long slice) throws InterruptedException {
     long nanos = TimeUnit.MILLISECONDS.toNanos(SLICE_MILLIS);
     long next = Math.max(slice, System.nanoTime() - nanos) + nanos;

@@ -15,11 +15,11 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Writers and one reader that send on a schedule until their server is killed. Latency counts from
- * the time a request was due. A request that is due but has no reply at the kill counts with its
- * wait until then; otherwise a server that stalls to the end would look fast.
+ * Writers and one reader that send at a fixed rate until the server is killed. Latency is measured
+ * from each request's scheduled time. Requests still unanswered at the kill are recorded with their
+ * wait so far; otherwise a server that stalls until the end would look fast.
  *
- * <p>Owned by: the thread of the run. Each client has its own thread.
+ * <p>Owned by: the benchmark's main thread. Each client has its own thread.
  */
 final class WritePeak implements AutoCloseable {
   static final int READS_PER_SECOND = 500;
@@ -34,10 +34,10 @@ final class WritePeak implements AutoCloseable {
   private static final long NOT_YET = Long.MAX_VALUE;
 
   /**
-   * The load.
+   * The load parameters.
    *
-   * @param rate writes per second of all writers together
-   * @param keys of all writers together
+   * @param rate total writes per second across all writers
+   * @param keys total number of keys across all writers
    */
   record Load(int writers, double rate, int keys, int valueBytes) {}
 
@@ -68,7 +68,7 @@ final class WritePeak implements AutoCloseable {
   private final ExecutorService threads =
       Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
 
-  // Nanoseconds since the origin; written by the thread of the run, read by the clients.
+  // Nanoseconds since the origin; written by the main thread, read by the clients.
   private volatile long measuredFrom = NOT_YET;
   private volatile long killedAt = NOT_YET;
 

@@ -1,6 +1,6 @@
 /**
- * Runs of a master with a stock replica, and of its snapshots, Millrace and Redis one after the
- * other: run them with {@code bench/replication}.
+ * Replication and snapshot benchmarks that run Millrace and Redis in turn, with a stock replica.
+ * Run them with {@code bench/replication}.
  */
 @NullMarked
 package dev.millrace.bench.replication;

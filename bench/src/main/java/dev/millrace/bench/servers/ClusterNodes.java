@@ -6,9 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Servers as nodes of a cluster, the first of which has all slots. */
+/** Runs servers as cluster nodes. The first node owns all slots. */
 public final class ClusterNodes {
-  /** How many slots there are. */
   public static final int SLOTS = 16_384;
 
   private static final String ENABLED = "--cluster-enabled";
@@ -18,14 +17,14 @@ public final class ClusterNodes {
 
   private ClusterNodes() {}
 
-  /** The same server, as such a node. */
+  /** Returns the contender with cluster mode enabled. */
   public static Contender of(Contender server) {
     String busPort = Integer.toString(ServerProcess.freePort());
     return server.with(
         server.title() + ", a cluster", List.of(ENABLED, "yes", "--cluster-port", busPort));
   }
 
-  /** Gives it all slots, if it is one, and waits until it serves them. */
+  /** If the server is a cluster node, assigns all slots to it and waits until it serves them. */
   public static void begin(MeasuredServer server) throws IOException, InterruptedException {
     if (!server.contender().own().contains(ENABLED)) {
       return;
@@ -36,7 +35,7 @@ public final class ClusterNodes {
     }
   }
 
-  /** Makes one more node known to such a server, and waits until both serve. */
+  /** Adds a second node with CLUSTER MEET and waits until the cluster is up on both. */
   public static void join(MeasuredServer server, MeasuredServer more)
       throws IOException, InterruptedException {
     try (PlainClient client = new PlainClient(server.port())) {
@@ -49,7 +48,7 @@ public final class ClusterNodes {
     }
   }
 
-  /** Waits until a node says so of its cluster. */
+  /** Waits until CLUSTER INFO contains the given text. */
   private static void await(MeasuredServer server, String wanted)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + READY_NANOS_MAX;
@@ -63,7 +62,7 @@ public final class ClusterNodes {
     }
   }
 
-  /** The slot of a key without braces. */
+  /** The hash slot of a key that has no hash tag. */
   public static int slot(String key) {
     int checksum = 0;
     for (byte each : key.getBytes(StandardCharsets.US_ASCII)) {

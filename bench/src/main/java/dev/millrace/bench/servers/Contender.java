@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A server to be measured and how it is started. All get the very same directives, but for those
- * that are the point of a comparison.
+ * A server to benchmark and its command line. All contenders get the same directives, except those
+ * being compared.
  *
- * @param title what the tables call it
+ * @param title the name shown in tables
  * @param program the command line up to the directives
- * @param own directives that only this one is told, after the common ones
+ * @param own directives for this contender only, appended after the common ones
  */
 public record Contender(String title, List<String> program, List<String> own) {
-  /** Millrace, by the launcher of the clone whose script runs. */
+  /** Millrace, started with the launcher of the checkout that the benchmark script belongs to. */
   public static Contender millrace() throws IOException {
     String home = System.getProperty("millrace.home");
     if (home == null) {
@@ -25,14 +25,14 @@ public record Contender(String title, List<String> program, List<String> own) {
         "Millrace", List.of(Path.of(home, "millrace").toString(), "server"), List.of());
   }
 
-  /** A {@code redis-server}, or whatever takes its directives. */
+  /** A {@code redis-server}, or any server that accepts the same directives. */
   public static Contender redis(String title, String program) {
     return new Contender(title, List.of(absolute(program)), List.of());
   }
 
   /**
-   * One given as {@code TITLE=PATH}. Arguments may follow the path, separated by spaces; from the
-   * first {@code --name} on they are directives, which override the common ones.
+   * Parses {@code TITLE=PATH}. Arguments may follow the path, separated by spaces; from the first
+   * {@code --name} on they are directives, which override the common ones.
    */
   public static Contender given(String text) {
     int equals = text.indexOf('=');
@@ -54,14 +54,14 @@ public record Contender(String title, List<String> program, List<String> own) {
     return program.contains("/") ? Path.of(program).toAbsolutePath().toString() : program;
   }
 
-  /** The same server under another name, told this too. */
+  /** Returns a copy with a different title and additional directives. */
   public Contender with(String otherTitle, List<String> directives) {
     List<String> all = new ArrayList<>(own);
     all.addAll(directives);
     return new Contender(otherTitle, program, all);
   }
 
-  /** The command line, with what comes before it. */
+  /** The full command line, including the prefix. */
   List<String> command(List<String> prefix, int port, Path directory, List<String> directives) {
     List<String> command = new ArrayList<>(prefix);
     command.addAll(program);

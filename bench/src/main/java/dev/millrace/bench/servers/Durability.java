@@ -3,15 +3,15 @@ package dev.millrace.bench.servers;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a server does for its data while it is measured. */
+/** The persistence settings of a benchmarked server. */
 public enum Durability {
   /** No append-only file. */
   OFF("appendonly no"),
-  /** Written, never forced. */
+  /** The AOF is written but never fsynced. */
   NO("appendonly yes, appendfsync no"),
-  /** Forced once per second. */
+  /** The AOF is fsynced once per second. */
   EVERYSEC("appendonly yes, appendfsync everysec"),
-  /** Forced before each reply. */
+  /** The AOF is fsynced before each reply. */
   ALWAYS("appendonly yes, appendfsync always");
 
   private final String title;
@@ -20,12 +20,14 @@ public enum Durability {
     this.title = title;
   }
 
-  /** The directives as a table's heading names them. */
+  /** The directives as shown in table headings. */
   public String title() {
     return title;
   }
 
-  /** With no snapshots and no rewriting, so that no round pays for what another wrote. */
+  /**
+   * Also disables snapshots and AOF rewrites, so that one round's writes cannot slow down another.
+   */
   public List<String> directives() {
     List<String> all = new ArrayList<>();
     for (String directive : title.split(", ", -1)) {

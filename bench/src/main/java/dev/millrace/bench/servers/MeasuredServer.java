@@ -9,8 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A server under measurement, on a free port with a data directory of its own, both gone after
- * {@link #close}, or at the end of this JVM when nobody closes it.
+ * A benchmarked server on a free port with its own data directory. Both are released by {@link
+ * #close}, or at JVM exit.
  *
  * <p>Owned by: the thread that started it.
  */
@@ -21,17 +21,17 @@ public final class MeasuredServer extends ServerProcess {
   private final ProcessFacts facts;
 
   /**
-   * Starts a server and waits until it answers.
+   * Starts a server and waits until it responds.
    *
-   * @param prefix what comes before its command line, such as {@code taskset -c 0}
-   * @param directives what all contenders are told
+   * @param prefix the command prefix, such as {@code taskset -c 0}
+   * @param directives the directives common to all contenders
    */
   public MeasuredServer(Contender contender, List<String> prefix, List<String> directives)
       throws IOException, InterruptedException {
     this(contender, prefix, directives, freePort(), newDirectory("millrace-bench-server-"));
   }
 
-  /** The same on a port that it has to be told of, too. */
+  /** Starts a server on the given port, for directives that must refer to the port. */
   public MeasuredServer(Contender contender, List<String> directives, int port)
       throws IOException, InterruptedException {
     this(contender, List.of(), directives, port, newDirectory("millrace-bench-server-"));
@@ -58,31 +58,30 @@ public final class MeasuredServer extends ServerProcess {
     }
   }
 
-  /** What it was started as. */
   public Contender contender() {
     return contender;
   }
 
-  /** Where it keeps its data. */
+  /** The data directory. */
   public Path directory() {
     return directory;
   }
 
-  /** What the system knows of the process. */
+  /** The operating system's statistics for the process. */
   public ProcessFacts facts() {
     return facts;
   }
 
   /**
-   * Kills it as a power cut does, and starts the same again on what it had on disk. Whoever has
-   * this one has only that from now on.
+   * Kills the server with SIGKILL and restarts it on the same directory. The returned instance
+   * replaces this one.
    */
   public MeasuredServer killAndStart() throws IOException, InterruptedException {
     kill();
     return new MeasuredServer(contender, List.of(), directives, port(), directory);
   }
 
-  /** Kills it with SIGKILL, which also avoids the snapshot that a shutdown may write. */
+  /** Sends SIGKILL, which also avoids the snapshot that a shutdown may write. */
   public void kill() {
     super.close();
   }

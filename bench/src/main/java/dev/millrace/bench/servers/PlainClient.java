@@ -18,8 +18,7 @@ import java.util.Map;
 import java.util.function.LongFunction;
 
 /**
- * A connection that asks for facts and writes keys. Replies are simple strings and bulk strings
- * only.
+ * A minimal client for reading INFO and writing keys. It does not return array replies.
  *
  * <p>Owned by: one thread.
  */
@@ -30,7 +29,7 @@ public final class PlainClient implements AutoCloseable {
 
   private final BlockingClient client;
 
-  /** Connects to a port of this machine. */
+  /** Connects to the port on the loopback address. */
   public PlainClient(int port) throws IOException {
     client =
         BlockingClient.connect(
@@ -43,7 +42,7 @@ public final class PlainClient implements AutoCloseable {
   /**
    * Sends one inline command.
    *
-   * @throws IOException also when the server answers with an error
+   * @throws IOException on an I/O failure or an error reply
    */
   public String call(String command) throws IOException {
     send(command + "\r\n");
@@ -51,7 +50,9 @@ public final class PlainClient implements AutoCloseable {
     return reply();
   }
 
-  /** Sends what {@link #command} has encoded, and discards any reply but an error. */
+  /**
+   * Sends a request encoded by {@link #command}. Throws on an error reply and discards any other.
+   */
   public void run(String encoded) throws IOException {
     send(encoded);
     client.requests().flush();
@@ -60,12 +61,12 @@ public final class PlainClient implements AutoCloseable {
     }
   }
 
-  /** One number of INFO. */
+  /** Reads a numeric INFO field. */
   public long info(String section, String field) throws IOException {
     return number(info(section), field);
   }
 
-  /** One section of INFO, by field. */
+  /** Reads an INFO section as a map of its fields. */
   public Map<String, String> info(String section) throws IOException {
     Map<String, String> fields = new LinkedHashMap<>();
     for (String line : call("INFO " + section).split("\r\n", -1)) {
@@ -77,7 +78,7 @@ public final class PlainClient implements AutoCloseable {
     return fields;
   }
 
-  /** A number among such fields. */
+  /** Parses a numeric field of an INFO section. */
   public static long number(Map<String, String> fields, String field) throws IOException {
     String text = fields.get(field);
     if (text == null) {
@@ -87,19 +88,21 @@ public final class PlainClient implements AutoCloseable {
   }
 
   /**
-   * Sets {@code key:000000000000} and so many more, the keys {@code redis-benchmark -r} uses, to
-   * values of that many bytes.
+   * Sets {@code keys} keys to values of the given size. Names start at {@code key:000000000000}, as
+   * with {@code redis-benchmark -r}.
    */
   public void fill(long keys, int valueBytes) throws IOException {
     fill(keys, "x".repeat(valueBytes));
   }
 
-  /** Sets the same keys to this value, which is ASCII. */
+  /** Sets {@code keys} numbered keys to the given ASCII value. */
   public void fill(long keys, String value) throws IOException {
     fill(keys, i -> command("SET", String.format(Locale.ROOT, "key:%012d", i), value));
   }
 
-  /** Sends so many commands, as {@link #command} encodes them, pipelined; none may fail. */
+  /**
+   * Pipelines the given number of requests, encoded by {@link #command}. Throws on an error reply.
+   */
   public void fill(long commands, LongFunction<String> command) throws IOException {
     long sent = 0;
     while (sent < commands) {
@@ -116,8 +119,8 @@ public final class PlainClient implements AutoCloseable {
   }
 
   /**
-   * Sends commands at once, as {@link #command} encodes them, and returns what each is answered. An
-   * error is an answer, too, and keeps the minus that it begins with.
+   * Pipelines requests encoded by {@link #command} and returns their replies. An error reply is
+   * returned with its leading '-'.
    */
   public List<String> answers(List<String> commands) throws IOException {
     for (String command : commands) {
@@ -132,7 +135,7 @@ public final class PlainClient implements AutoCloseable {
     return answers;
   }
 
-  /** A command as a client sends it; its arguments have one byte per char. */
+  /** Encodes a command as RESP, with one byte per char. */
   public static String command(String... arguments) {
     byte[] encoded = RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(arguments));
     return new String(encoded, StandardCharsets.ISO_8859_1);

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What {@code /proc} tells of one process (proc_pid_stat(5), proc_pid_status(5)): processor time of
- * all its threads, those that have ended included, and memory.
+ * Reads a process's memory usage and CPU time, including that of exited threads, from {@code /proc}
+ * (proc_pid_stat(5), proc_pid_status(5)).
  *
- * <p>Immutable; any thread may ask.
+ * <p>Immutable and thread-safe.
  */
 public final class ProcessFacts {
-  // Counted from the field after the process's name, which is field 2 and may hold blanks.
+  // Indexes start at field 3, because the process name (field 2) may contain spaces.
   private static final int USER_TICKS = 14 - 3;
   private static final int SYSTEM_TICKS = 15 - 3;
   private static final int CHILDREN_USER_TICKS = 16 - 3;
@@ -25,7 +25,6 @@ public final class ProcessFacts {
   private final Path directory;
   private final long ticksPerSecond;
 
-  /** Facts of the process of this number. */
   public ProcessFacts(long pid) throws IOException {
     this.pid = pid;
     this.directory = Path.of("/proc", Long.toString(pid));
@@ -40,17 +39,18 @@ public final class ProcessFacts {
     }
   }
 
-  /** The number of the process. */
   public long pid() {
     return pid;
   }
 
-  /** User and system time used so far, in microseconds; exact to a clock tick, mostly 10 ms. */
+  /**
+   * User plus system time so far, in microseconds. The resolution is a clock tick, usually 10 ms.
+   */
   public long cpuMicros() throws IOException {
     return micros(USER_TICKS, SYSTEM_TICKS);
   }
 
-  /** The same of its child processes that have ended. */
+  /** User plus system time of child processes that have exited. */
   public long endedChildrenMicros() throws IOException {
     return micros(CHILDREN_USER_TICKS, CHILDREN_SYSTEM_TICKS);
   }
@@ -75,8 +75,8 @@ public final class ProcessFacts {
   }
 
   /**
-   * Bytes that it and its ended children have caused to be written to a disk (proc_pid_io(5)). A
-   * page counts when it becomes dirty, and nothing counts on tmpfs.
+   * Bytes written to disk by the process and its exited children (proc_pid_io(5)). A page is
+   * counted when it is dirtied; writes to tmpfs are not counted.
    */
   public long diskWriteBytes() throws IOException {
     return Long.parseLong(field(directory.resolve("io"), "write_bytes:"));
@@ -92,20 +92,19 @@ public final class ProcessFacts {
     return kilobytes(directory.resolve("status"), "VmRSS:") << 10;
   }
 
-  /** The most resident memory since the start or {@link #resetResidentPeak}, in bytes. */
+  /** Peak resident memory since startup or {@link #resetResidentPeak}, in bytes. */
   public long residentPeakBytes() throws IOException {
     return kilobytes(directory.resolve("status"), "VmHWM:") << 10;
   }
 
-  /** Makes the present resident memory the peak (proc_pid_clear_refs(5)). */
+  /** Resets the peak to the current resident memory (proc_pid_clear_refs(5)). */
   public void resetResidentPeak() throws IOException {
     Files.writeString(directory.resolve("clear_refs"), "5");
   }
 
   /**
-   * Memory that it and its children take together in bytes, a page they share counted once: the sum
-   * of their proportional shares ({@code Pss}). The kernel looks at every page for it, so it is
-   * asked for seldom.
+   * The total {@code Pss} of the process and its children in bytes, which counts shared pages once.
+   * The kernel walks every page to compute it, so call it sparingly.
    */
   public long bytesWithChildren() throws IOException {
     long sum = kilobytes(directory.resolve("smaps_rollup"), "Pss:");
@@ -114,7 +113,7 @@ public final class ProcessFacts {
       try {
         sum += kilobytes(Path.of("/proc", Long.toString(child.pid()), "smaps_rollup"), "Pss:");
       } catch (IOException e) {
-        // It has ended since it was listed, and takes nothing any more.
+        // The child has exited since it was listed.
       }
     }
     return sum << 10;

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * A server that follows a master, whichever that is, and how far it has come.
+ * A replica of any master, with access to its replication progress.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 public final class Replica implements AutoCloseable {
   private static final long LOOK_MILLIS = 10;
@@ -16,17 +16,17 @@ public final class Replica implements AutoCloseable {
   private final MeasuredServer server;
   private final PlainClient client;
 
-  /** This server, which is told of its master by others. */
+  /** Wraps a server that the caller has configured as a replica. */
   public Replica(MeasuredServer server) throws IOException {
     this.server = server;
     this.client = new PlainClient(server.port());
   }
 
   /**
-   * Starts a stock redis-server that keeps nothing on disk.
+   * Starts a stock redis-server with persistence disabled.
    *
-   * @param prefix what comes before its command line
-   * @param masterPort where it is told that its master is
+   * @param prefix the command prefix
+   * @param masterPort the port to replicate from
    */
   public static Replica stock(String program, List<String> prefix, int masterPort)
       throws IOException, InterruptedException {
@@ -44,17 +44,17 @@ public final class Replica implements AutoCloseable {
                 Integer.toString(masterPort))));
   }
 
-  /** Bytes of datasets and stream that it has received since its start. */
+  /** Total RDB and replication stream bytes received since startup. */
   public long receivedBytes() throws IOException {
     return client.info("stats", "total_net_repl_input_bytes");
   }
 
-  /** The replication offset that it has applied. */
+  /** The applied replication offset. */
   public long offset() throws IOException {
     return offset(client.info("replication"));
   }
 
-  /** How many bytes of the master's stream it lacks, or empty while it has no dataset at all. */
+  /** The replication lag in bytes, or empty until the first full sync completes. */
   public OptionalLong lagBytes(PlainClient master) throws IOException {
     long end = masterOffset(master);
     Map<String, String> seen = client.info("replication");
@@ -65,12 +65,12 @@ public final class Replica implements AutoCloseable {
   }
 
   /**
-   * Waits until it is linked and has all that the master had one look ago, ten milliseconds: the
-   * master may be written to meanwhile.
+   * Waits until the link is up and the replica has reached the master's offset of one poll (10 ms)
+   * earlier, so that the master may keep taking writes.
    *
-   * @return how long that took in nanoseconds; empty when it took longer than that many
+   * @return the time taken in nanoseconds, or empty after {@code nanosMax}
    */
-  @SuppressWarnings("BusyWait") // there is nothing to be told by
+  @SuppressWarnings("BusyWait") // INFO can only be polled
   public OptionalLong awaitLevel(PlainClient master, long nanosMax)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
@@ -85,12 +85,12 @@ public final class Replica implements AutoCloseable {
     return OptionalLong.empty();
   }
 
-  /** Has it stand still, its link open. */
+  /** Suspends the process, leaving its replication link open. */
   public void pause() throws IOException, InterruptedException {
     server.pause();
   }
 
-  /** Takes it away as a machine that hangs: it stands still, and the master has lost its link. */
+  /** Simulates a hung host: suspends the replica and closes its link on the master. */
   public void takeAway(PlainClient master) throws IOException, InterruptedException {
     pause();
     if (Integer.parseInt(master.call("CLIENT KILL TYPE replica")) != 1) {
@@ -98,7 +98,7 @@ public final class Replica implements AutoCloseable {
     }
   }
 
-  /** Lets it go on, or come back. */
+  /** Resumes the suspended process. */
   public void resume() throws IOException, InterruptedException {
     server.resume();
   }
@@ -119,7 +119,7 @@ public final class Replica implements AutoCloseable {
   public void close() throws IOException {
     try (server;
         client) {
-      // Standing still it would not hear that it is to end.
+      // A suspended process would not handle SIGTERM.
       server.resume();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

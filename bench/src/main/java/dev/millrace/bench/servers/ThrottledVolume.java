@@ -10,10 +10,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * Makes the volume of one server at a time slow, through a preloaded library ({@code throttle.c}).
+ * Throttles the disk I/O of one server at a time through a preloaded library ({@code throttle.c}).
  * The limits and the library's counters are in a file that the server maps: {@code struct volume}.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 public final class ThrottledVolume implements AutoCloseable {
   private static final String SOURCE = "throttle.c";

@@ -7,13 +7,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Servers that have a port for TLS beside the plain one, by which they are filled and asked. */
+/** Adds a TLS port to servers. The plaintext port is still used for setup and INFO. */
 public final class TlsServers {
   private static final String PORT = "--tls-port";
 
   private TlsServers() {}
 
-  /** The same servers with such a port each, and one certificate that {@code openssl} makes. */
+  /** Gives each server a TLS port and a shared certificate generated with {@code openssl}. */
   public static List<Contender> of(List<Contender> servers)
       throws IOException, InterruptedException {
     Path directory = ServerProcess.newDirectory("millrace-bench-tls-");

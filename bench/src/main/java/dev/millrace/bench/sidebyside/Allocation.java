@@ -25,8 +25,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What a command allocates on the Java heap of a Millrace under steady load, by the threads' own
- * counters ({@code jcmd Thread.print -e}), and which threads do.
+ * Measures Millrace's Java heap allocation per command and thread under steady load, using the
+ * per-thread counters of {@code jcmd Thread.print -e}.
  */
 @Command(
     name = "bench/allocation",
@@ -89,7 +89,7 @@ public final class Allocation implements Callable<Integer> {
           ClosedLoop load =
               new ClosedLoop(server.port(), CONNECTIONS, pipeline, form, VALUE_BYTES, draw);
           long commands = RoundOptions.scaled(requests, pipeline);
-          // The first run is for the JIT compiler.
+          // The first run is JIT warm-up.
           load.run(commands);
           Map<String, Long> before = allocatedBytes(server);
           load.run(commands);
@@ -101,7 +101,7 @@ public final class Allocation implements Callable<Integer> {
     return 0;
   }
 
-  /** Bytes since its start by each thread there is, exact to a kilobyte. */
+  /** Total bytes allocated by each live thread, to kilobyte precision. */
   private static Map<String, Long> allocatedBytes(MeasuredServer server)
       throws IOException, InterruptedException {
     Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");

@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Fills fresh servers with many small collections, or one large one, and prints what each takes.
+ * Fills fresh servers with many small collections, or one large one, and prints the memory usage.
  */
 @Command(
     name = "bench/memory",
@@ -27,9 +27,7 @@ import picocli.CommandLine.Option;
     description = "Measure the memory use of collections in Millrace and in Redis.")
 @SuppressWarnings("NullAway.Init") // picocli sets the options
 public final class CollectionMemory implements Callable<Integer> {
-  /**
-   * What a server is filled with; the keys are 14 bytes long, members about as redis-benchmark's.
-   */
+  /** The datasets to measure. Keys are 14 bytes long, and members resemble redis-benchmark's. */
   private enum Kind {
     HASHES("hash of 5 fields", false) {
       @Override
@@ -78,7 +76,7 @@ public final class CollectionMemory implements Callable<Integer> {
     SORTED_SET_MEMBERS("member of one large sorted set", true) {
       @Override
       String command(long i) {
-        // Scattered, so that the order is not that of insertion.
+        // Scatter the scores so that sort order differs from insertion order.
         long score = (i * 0x9E3779B97F4A7C15L) >>> 24;
         return PlainClient.command("ZADD", "large", Long.toString(score), "member:" + i);
       }

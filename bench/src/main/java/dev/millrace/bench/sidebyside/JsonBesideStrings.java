@@ -27,7 +27,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** JSON commands beside SET and GET of the same text, in turn on one server. */
+/** Compares JSON commands with SET and GET of the same text, alternating on one server. */
 @Command(
     name = "bench/json",
     mixinStandardHelpOptions = true,
@@ -40,7 +40,7 @@ public final class JsonBesideStrings implements Callable<Integer> {
   private static final int WARM_ROUNDS = 4;
   private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** In the order of their turns, each with the string command that it is compared with. */
+  /** The tests in run order, each paired with the string command that is its baseline. */
   private static final List<Map.Entry<Form, Form>> TESTS =
       List.of(
           Map.entry(Form.SET, Form.SET),
@@ -101,7 +101,7 @@ public final class JsonBesideStrings implements Callable<Integer> {
     return 0;
   }
 
-  /** Creates the keys. */
+  /** Creates the keys and returns the memory used per key. */
   private static double bytesPerKey(PlainClient client, Function<String, String> command)
       throws IOException {
     long before = client.info("memory", "used_memory_dataset");

@@ -8,12 +8,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What a key costs in memory, by the server's own account and by the system's.
+ * Memory usage per key, as reported by the server and by the OS.
  *
- * @param keys how many were set, or other parts the memory is divided by
+ * @param keys the divisor: the number of keys or elements
  * @param usedBytes growth of INFO's {@code used_memory} per key
- * @param allocatedBytes growth of INFO's {@code allocator_allocated} per key, which leaves out what
- *     is not the dataset's (Millrace's Java heap, whose garbage comes and goes)
+ * @param allocatedBytes growth of INFO's {@code allocator_allocated} per key, which excludes
+ *     non-dataset memory (Millrace's Java heap, which fluctuates with GC)
  * @param residentBytes growth of the process's resident memory per key
  */
 record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double residentBytes) {
@@ -25,17 +25,17 @@ record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double r
     return measure(contender, prefix, keys, keys, client -> client.fill(keys, valueBytes));
   }
 
-  /** What fills a server. */
+  /** Populates a server. */
   @FunctionalInterface
   interface Filling {
     void fill(PlainClient client) throws IOException;
   }
 
   /**
-   * Fills a fresh server with whatever, and divides what it takes by the number of parts.
+   * Populates a fresh server and divides its memory growth by {@code parts}.
    *
-   * @param keys how many keys there must be in the end
-   * @param parts what the memory is divided by
+   * @param keys the expected number of keys afterwards
+   * @param parts the number of keys or elements to divide by
    */
   static MemoryPerKey measure(
       Contender contender, List<String> prefix, long keys, long parts, Filling filling)
@@ -47,7 +47,7 @@ record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double r
       long allocated = client.info("memory", "allocator_allocated");
       long resident = server.facts().residentBytes();
       filling.fill(client);
-      // Tables that grow are moved in the background; buffers are given back.
+      // Let incremental rehashing finish and buffers be released.
       Thread.sleep(SETTLE_MILLIS);
       long held = Long.parseLong(client.call("DBSIZE"));
       if (held != keys) {

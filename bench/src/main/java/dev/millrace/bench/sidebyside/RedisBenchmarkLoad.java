@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 /**
  * Runs {@code redis-benchmark} and reads its CSV: {@code
  * "test","rps","avg","min","p50","p95","p99","max"}, latencies in milliseconds. The program has no
- * time limit, so a run gets as many requests as the previous run's rate suggests.
+ * time limit, so the request count is estimated from the previous run's rate.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class RedisBenchmarkLoad implements Load {
   private static final int RPS = 1;
@@ -25,7 +25,7 @@ final class RedisBenchmarkLoad implements Load {
   private static final int FIELDS = 8;
   private static final long RUN_SECONDS_MAX = 300;
 
-  /** Its clock counts milliseconds, so a run must not be too short. */
+  /** redis-benchmark's clock has millisecond resolution, so a run must not be too short. */
   private static final long BATCHES_MIN = 2000;
 
   private final List<String> command = new ArrayList<>();
@@ -97,6 +97,6 @@ final class RedisBenchmarkLoad implements Load {
 
   @Override
   public void close() {
-    // Every run is a process of its own.
+    // Nothing to close: each run is a separate process.
   }
 }

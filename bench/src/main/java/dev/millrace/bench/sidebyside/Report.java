@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 /**
  * Collects the results of a run and writes them as Markdown.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class Report {
   private record AtRate(String workload, double perSecond, String contender) {}
@@ -36,7 +36,7 @@ final class Report {
     this.lineup = lineup;
   }
 
-  /** The row of this title, which is created if necessary. */
+  /** Returns the row with this title, creating it if necessary. */
   Comparison comparison(String title) {
     return comparisons.computeIfAbsent(title, _ -> new Comparison(title, lineup.peerTitles()));
   }
@@ -67,7 +67,7 @@ final class Report {
         + memory();
   }
 
-  /** One row's results as plain text, to show while the run goes on. */
+  /** One row's results as plain text, for progress output. */
   String progress(Comparison row) {
     StringBuilder text = new StringBuilder();
     for (String contender : Lineup.titles(lineup.all())) {
@@ -160,7 +160,7 @@ final class Report {
         rows);
   }
 
-  /** Means, because a median would hide a thread that works in a few rounds only. */
+  /** Uses means, because a median would hide a thread that is active in only a few rounds. */
   private static String busiestThreads(Comparison row, String contender) {
     Map<String, Double> micros = new LinkedHashMap<>();
     for (Sample sample : row.samples(contender)) {

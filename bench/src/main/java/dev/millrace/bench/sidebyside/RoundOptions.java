@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say how long and how often each server is loaded. */
+/** Command-line options for the number and length of rounds. */
 final class RoundOptions {
   private static final int ROUNDS = 28;
   private static final int LONG_RUN_FACTOR = 3;
@@ -68,7 +68,7 @@ final class RoundOptions {
   @Option(names = "--constant-seconds", description = "Duration of each constant-rate run.")
   double constantSeconds = 10;
 
-  /** Throws {@link IllegalArgumentException} if the options make no sense. */
+  /** Throws {@link IllegalArgumentException} if the options are invalid. */
   void validate() {
     requirePositive("--rounds", requireNonNullElse(rounds, ROUNDS));
     requirePositive("--round-millis", roundMillis);
@@ -84,7 +84,7 @@ final class RoundOptions {
     }
   }
 
-  /** How many rounds there should be by the end of this start, which counts from 1. */
+  /** The cumulative number of rounds due after the given server start (1-based). */
   int roundsUntil(int start, Workload workload) {
     return requireNonNullElse(rounds, workload.needsLongRuns() ? ROUNDS / 2 : ROUNDS)
         * start

@@ -15,16 +15,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Plays the rounds of one workload. In a round every server has one short run, in random order,
+ * Runs the rounds of one workload. In a round every server has one short run, in random order,
  * while the others are idle.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class Rounds implements AutoCloseable {
   /**
    * The samples of one round, by contender.
    *
-   * @param replicated the same runs, counted until the replicas had caught up; empty without any
+   * @param replicated the same runs, timed until the replicas caught up; empty without replicas
    */
   record Round(Map<String, Sample> samples, Map<String, Sample> replicated) {}
 
@@ -32,10 +32,10 @@ final class Rounds implements AutoCloseable {
 
   private static final long WARMUP_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** A run follows one that is shorter by this factor, which refills the CPU's caches. */
+  /** Each run has a lead-in, shorter by this factor, that warms the CPU caches. */
   private static final int LEAD_IN_DIVISOR = 10;
 
-  /** Lets the server finish and fall asleep, because only then is its CPU time exact. */
+  /** Lets the server go idle, because its CPU time is exact only while its threads sleep. */
   private static final long SETTLE_MILLIS = 2;
 
   private final Workload workload;

@@ -218,7 +218,7 @@ public final class SideBySide implements Callable<Integer> {
         }
       }
       if (workload.traffic().form() == Form.CACHE) {
-        // A longer warm-up has given more keys an expiry, which would lower that server's hit rate.
+        // Refill: a longer warm-up sets more TTLs, which would lower that server's hit rate.
         for (RunningServer server : servers) {
           generator.fill(server.plainPort(), keys, workload.traffic().valueBytes());
         }

@@ -82,14 +82,16 @@ record Workload(Traffic traffic, Generator generator) {
     return traffic.security() != Security.PLAIN;
   }
 
-  /** Whether a short run would have too few requests per client, or mostly connect. */
+  /**
+   * Whether a short run would have too few requests per client, or mostly measure connection setup.
+   */
   boolean needsLongRuns() {
     return traffic.clients() >= MANY_CLIENTS
         || traffic.security() == Security.HANDSHAKES
         || generator == Generator.REDIS_BENCHMARK;
   }
 
-  /** Whether every key still has the value that the own generator's GET expects afterwards. */
+  /** Whether the workload leaves the values that the built-in generator's GET expects. */
   boolean preservesDataset() {
     return traffic.form() == Form.GET || (traffic.form() == Form.SET && generator == Generator.OWN);
   }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say what is sent. */
+/** Command-line options that select the workloads. */
 final class WorkloadOptions {
   private static final int KEYS = 100_000;
   private static final int KEYS_MAX = 100_000_000;
@@ -68,7 +68,7 @@ final class WorkloadOptions {
   @Option(names = "--zipf", description = "Use a skewed key distribution (hot keys).")
   private boolean zipf;
 
-  /** Throws {@link IllegalArgumentException} if the options make no sense. */
+  /** Throws {@link IllegalArgumentException} if the options are invalid. */
   List<Workload> workloads() {
     if (keys != null && (keys < 1 || keys > KEYS_MAX)) {
       throw new IllegalArgumentException("--keys must be between 1 and " + KEYS_MAX);

@@ -1,6 +1,6 @@
 /**
- * Runs against real servers, Millrace and Redis in turn, each a process of its own measured from
- * outside: run it with {@code bench/side-by-side}.
+ * Black-box benchmarks that alternate between real Millrace and Redis processes. Run them with
+ * {@code bench/side-by-side}.
  */
 @NullMarked
 package dev.millrace.bench.sidebyside;

@@ -25,14 +25,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The borders of ARCHITECTURE.md, kept by the build. Think hard before editing one. */
+/** Enforces the dependency rules in ARCHITECTURE.md. Think hard before changing one. */
 @AnalyzeClasses(
     packages = "dev.millrace.engine",
     importOptions = ImportOption.DoNotIncludeTests.class)
 class EngineArchitectureTest {
   private static final String E = "dev.millrace.engine.";
 
-  /** In the order of ARCHITECTURE.md. No package that is missing here may use one of them. */
+  /** In the order of ARCHITECTURE.md. Packages not listed here must not depend on any of these. */
   private static final List<String> SUBSYSTEMS =
       List.of(
           "core",
@@ -236,7 +236,7 @@ class EngineArchitectureTest {
                       "java.nio.channels..",
                       "java.net..",
                       "java.util.concurrent.locks..")
-                  // A path is only a name.
+                  // Path alone does no I/O.
                   .and(not(equivalentTo(Path.class))))
           .because("the executor never waits: no file, no socket, no lock");
 
@@ -277,7 +277,7 @@ class EngineArchitectureTest {
           .resideInAnyPackage(E + "following", E + "keyspace..");
 
   /**
-   * What a simulation does not run: TLS, the process, kernel probes and links to other programs.
+   * Classes that simulations do not run: TLS, process control, kernel probes and external links.
    */
   private static final String OUTSIDE_THE_SIMULATION =
       ".*\\.(tls\\..*|process\\.(?!StopSignals).*|admin\\.migrate\\..*|Tls.*|Handshake.*|CertificateWatch"

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 
-/** {@code mvn test} leaves out the tests that start servers: those with this tag. */
+/** Checks that tests that start servers have the tag by which {@code mvn test} excludes them. */
 @AnalyzeClasses(
     packages = "dev.millrace.engine",
     importOptions = ImportOption.OnlyIncludeTests.class)

@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** How keys and values lie in memory, and what that costs. */
+/** Tests the memory layout and size of entries. */
 class EntryTest {
   private final KeyspaceFixture fixture = new KeyspaceFixture(2, 21);
   private final Inspection inspection = fixture.keyspace.inspection();

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Which entries each policy lets go. */
+/** Tests which entries each policy evicts. */
 @ParameterizedClass
 @EnumSource(Form.class)
 class EvictionTest {
@@ -185,7 +185,7 @@ class EvictionTest {
     fixture.clock.millis = turn - 2000;
     assertThat(inspection.idleSeconds(entry)).isEqualTo(3);
     fixture.clock.millis = turn + 10_000;
-    // Redis counts one second short across the turn.
+    // Redis undercounts by one second when the LRU clock wraps.
     assertThat(inspection.idleSeconds(entry)).isEqualTo(14);
     fixture.peek(0, "k");
     assertThat(inspection.idleSeconds(entry)).isEqualTo(14);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** When entries expire, and what each mode makes of it. */
+/** Tests key expiry in each expiry mode. */
 @ParameterizedClass
 @EnumSource(Form.class)
 class ExpiryTest {
@@ -24,7 +24,7 @@ class ExpiryTest {
     fixture.close();
   }
 
-  /** What a whole scan of the first database shows. */
+  /** The keys returned by a full scan of database 0. */
   private List<String> scanned() {
     List<String> keys = new ArrayList<>();
     long cursor = 0;
@@ -162,7 +162,7 @@ class ExpiryTest {
 
   @Test
   void shouldTakeAShareOfTheTimeWhileClientsWantItAndMostOfItOtherwise() {
-    // Looking at twenty keys or so takes 10 µs here, and a round of clients' commands 150 µs.
+    // Simulated costs: 10 µs to sample about 20 keys, 150 µs for a round of client commands.
     fixture.clock.nanosPerLook = 10_000;
     for (boolean busy : new boolean[] {true, false}) {
       for (int i = 0; i < 6_000; i++) {
@@ -220,7 +220,7 @@ class ExpiryTest {
 
   @Test
   void shouldNotMeetAnExpiredEntryInScanOrRandomKey() {
-    // As many as expire: where a table shrinks during a scan, a key may come twice.
+    // Add as many persistent keys, so that the table does not shrink and cause scan duplicates.
     List<String> there = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       fixture.set(0, "gone" + i, "v", fixture.clock.millis);

@@ -3,12 +3,12 @@ package dev.millrace.engine.keyspace;
 import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.memory.SlotHashing;
 
-/** The forms of a keyspace. What is said of one must hold of the other. */
+/** The keyspace layouts: standalone, or partitioned by hash slot. Tests must pass for both. */
 public enum Form {
   WHOLE,
   BY_SLOTS;
 
-  /** What a keyspace of this form is made with. */
+  /** The key hashing for this layout. */
   public KeyHashing hashing() {
     return this == BY_SLOTS ? SlotHashing.KEYS : KeyHashing.PLAIN;
   }

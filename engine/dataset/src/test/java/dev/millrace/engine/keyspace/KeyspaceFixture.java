@@ -14,20 +14,20 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A keyspace whose clock is turned by hand, with operations by {@code String}. Closing it frees
- * everything and fails when anything leaks.
+ * A keyspace with a manual clock and {@code String}-based operations. Closing it frees everything
+ * and fails on a leak.
  */
 final class KeyspaceFixture implements AutoCloseable {
-  /** What an entry holds: the text of its string and its expiry. */
+  /** An entry's string value and expiry time. */
   record Content(String value, long expireAt) {}
 
-  /** Time that stands still until it is moved; nanoseconds tick with every look. */
+  /** A clock whose milliseconds are set by the test; its nanoseconds advance on every read. */
   static final class ManualClock implements KeyspaceClock {
     long millis = 1_700_000_000_000L;
     long nanosPerLook = 1;
     private long nanos;
 
-    /** Lets time pass that nobody here has used. */
+    /** Simulates time spent outside the keyspace. */
     void pass(long otherNanos) {
       nanos += otherNanos;
     }
@@ -71,7 +71,7 @@ final class KeyspaceFixture implements AutoCloseable {
     keyspace.onEvicted((database, a, n) -> evicted.add(database.index() + ":" + text(a, n)));
   }
 
-  /** Puts the text into off-heap memory of its own until the next one is put at the same place. */
+  /** Copies the text off-heap. It stays valid until the next call with the same {@code place}. */
   long stage(int place, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
     if (staged[place] != 0) {
@@ -136,13 +136,13 @@ final class KeyspaceFixture implements AutoCloseable {
     return entry == 0 ? null : string(entry);
   }
 
-  /** Has somebody watch a key. */
+  /** Makes the watcher WATCH a key. */
   void watch(Watches watches, Watcher who, int db, String key) {
     long hash = hash(key);
     watches.watch(who, db(db), stage(0, key), key.length(), hash);
   }
 
-  /** SWAPDB, where it is allowed. */
+  /** SWAPDB; a no-op in cluster mode. */
   void swap(int a, int b) {
     if (form == Form.WHOLE) {
       keyspace.swap(a, b);
@@ -193,7 +193,7 @@ final class KeyspaceFixture implements AutoCloseable {
     return all;
   }
 
-  /** Checks what must hold between the two tables of every database. */
+  /** Checks that each database's key table and expiry table are consistent. */
   void checkTables(String context) {
     for (int i = 0; i < keyspace.databases(); i++) {
       Map<String, Content> all = physical(i);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The keyspace against plain maps, under random operations, snapshots and the passing of time. */
+/** Compares the keyspace with plain maps under random operations, snapshots and clock advances. */
 @ParameterizedClass
 @EnumSource(Form.class)
 class KeyspaceModelTest {
@@ -29,7 +29,7 @@ class KeyspaceModelTest {
     this.form = form;
   }
 
-  /** One run: the keyspace, the maps that say what it should hold, and perhaps a snapshot. */
+  /** One run: the keyspace, the expected contents, and any snapshot in progress. */
   private static final class Run {
     final String context;
     final SplittableRandom random;
@@ -58,7 +58,7 @@ class KeyspaceModelTest {
 
     String anyKey() {
       int n = random.nextInt(keys);
-      // Some keys are long, some are longer than the header can say.
+      // Some keys are long, and some overflow the header's length field.
       return n % 97 == 0
           ? "k".repeat(255 + n % 3) + n
           : n % 31 == 0

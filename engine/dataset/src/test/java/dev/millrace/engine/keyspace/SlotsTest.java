@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a node of a cluster can learn of its slots, and do with them. */
+/** Tests the per-slot keyspace operations of a cluster node. */
 class SlotsTest {
   private final KeyspaceFixture fixture = new KeyspaceFixture(2, 17, Form.BY_SLOTS);
   private final Slots slots = fixture.keyspace.slots();
@@ -31,7 +31,7 @@ class SlotsTest {
     return SlotHashing.slotOf(fixture.hash(key));
   }
 
-  /** Adds keys that all have the slot of the tag. */
+  /** Adds keys that share the given hash tag. */
   private Set<String> fill(String tag, int count) {
     Set<String> names = new HashSet<>();
     for (int i = 0; i < count; i++) {
@@ -128,7 +128,7 @@ class SlotsTest {
     assertThat(some(slotOf("neither"), 10)).isEmpty();
   }
 
-  /** Some tag whose keys have that slot. */
+  /** Finds a hash tag that maps to the slot. */
   private String tagOf(int slot) {
     int tag = 0;
     while (slotOf("t" + tag) != slot) {
@@ -165,7 +165,7 @@ class SlotsTest {
   void shouldLetAVisitorLookKeysOfOtherSlotsUp() {
     Set<String> seen = new HashSet<>();
     List<String> names = new ArrayList<>();
-    // Slots are looked at in all stages of their growth.
+    // Vary the sizes, so that the scan meets slot tables at every stage of growth.
     for (int i = 0; i < 60; i++) {
       names.addAll(fill("tag" + i, 1 + i * 3));
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The data set at one cut, whatever happens after it. */
+/** Tests that a snapshot walk emits the dataset as of its start, despite later changes. */
 @ParameterizedClass
 @EnumSource(Form.class)
 class SnapshotWalkTest {
@@ -210,7 +210,7 @@ class SnapshotWalkTest {
     fixture.clock.nanosPerLook = 100;
     SnapshotWalk walk = cut();
     assertThat(walk.advance(Integer.MAX_VALUE, 50)).isTrue();
-    // Where there are slots, the buckets of a step may all be empty.
+    // With per-slot tables, all buckets of a step may be empty.
     long least = fixture.form == Form.WHOLE ? 16 : 0;
     assertThat(walk.emittedEntries()).as("one step of buckets").isBetween(least, 300L);
     finish(walk);

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What SWAPDB means to watched keys; a keyspace that knows hash slots has none. */
+/** Tests the effect of SWAPDB on watched keys. Cluster mode has no SWAPDB, so it is not covered. */
 class SwappedWatchesTest {
   private final KeyspaceFixture fixture = new KeyspaceFixture(2, 3);
   private final Watches watches = new Watches(fixture.keyspace, fixture.memory);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A type that is not a string, and the freeing of values that take many frees. */
+/** Tests the keyspace with a non-string value type, including lazy freeing of large values. */
 @ParameterizedClass
 @EnumSource(Form.class)
 class ValueTypeTest {

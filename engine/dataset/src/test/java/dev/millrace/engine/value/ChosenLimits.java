@@ -1,6 +1,6 @@
 package dev.millrace.engine.value;
 
-/** Limits that a test sets; at first those of a server that is configured by nobody. */
+/** Mutable encoding limits for tests, initialized to the server defaults. */
 public final class ChosenLimits implements EncodingLimits {
   public long hashMaxListpackEntries = 512;
   public long hashMaxListpackValue = 64;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A dataset that is replaced by another one, memory and all. */
+/** Tests swapping two keyspaces together with their memory. */
 @ParameterizedClass
 @EnumSource(Form.class)
 class KeyspaceExchangeTest {
@@ -25,7 +25,7 @@ class KeyspaceExchangeTest {
     this.form = form;
   }
 
-  /** One keyspace with its types, in memory of its own. */
+  /** A keyspace with its value types and its own allocator. */
   private static final class Holder {
     final SlabAllocator memory = new SlabAllocator();
     final Keyspace keyspace;
@@ -96,7 +96,7 @@ class KeyspaceExchangeTest {
     assertThat(served.keyspace.lazyFree().isIdle()).isTrue();
     incoming.memory.abandon();
     incoming.types.close();
-    // From here on the memory is the one that came, and nobody else's.
+    // From here on, the served keyspace is the sole owner of the incoming memory.
     for (int i = 0; i < 3000; i++) {
       served.set(i % 2, "new:" + i, "y".repeat(i % 300));
       served.set(3, "more:" + i, "z");

@@ -6,12 +6,12 @@ import dev.millrace.engine.memory.Region;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Takes a value in RDB's form part by part, and gives it back. */
+/** Records the parts of an RDB-serialized value and replays them. */
 public final class RecordedValue implements ValueSink, ValueSource, AutoCloseable {
   public int type = -1;
   boolean untrusted = true;
 
-  /** A {@code Long} for a length, bytes for a string or raw bytes, an {@code Eight} for eight. */
+  /** Each part is a {@code Long} (length), a byte array (string or raw) or an {@code Eight}. */
   public final List<Object> parts = new ArrayList<>();
 
   private record Eight(long bits) {}
@@ -90,7 +90,7 @@ public final class RecordedValue implements ValueSink, ValueSource, AutoCloseabl
       fail();
       return;
     }
-    // A fresh place each time: what was there before is gone.
+    // Use a new region each time, so that the previous string's address becomes invalid.
     region.close();
     region = new Region(Math.max(1, text.length));
     Memory.put(region.address(), text, 0, text.length);

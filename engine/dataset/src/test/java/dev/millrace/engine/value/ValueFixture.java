@@ -8,7 +8,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
-/** A keyspace with all types, and places for keys and arguments. */
+/** A keyspace with all value types, plus scratch slots for keys and arguments. */
 public final class ValueFixture implements AutoCloseable {
   private static final int SLOTS = 4;
   private static final int SLOT_BYTES = 128 * 1024;
@@ -30,7 +30,7 @@ public final class ValueFixture implements AutoCloseable {
     return keyspace.database(0);
   }
 
-  /** Puts a text at one of the places for arguments. */
+  /** Copies the text into a scratch slot and returns its address. */
   public long stage(int slot, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
     long at = stage + (long) slot * SLOT_BYTES;
@@ -55,12 +55,12 @@ public final class ValueFixture implements AutoCloseable {
     return new String(bytes, StandardCharsets.ISO_8859_1);
   }
 
-  /** Memory of entries and values, tables of the databases not counted. */
+  /** Memory used by entries and values, excluding the databases' hash tables. */
   public long bytesInEntries() {
     return keyspace.usedBytes() - keyspace.tableBytes() - memory.accountedBytesOf(stage);
   }
 
-  /** Frees everything; the allocator then tells whether anything leaked. */
+  /** Frees everything. Closing the allocator reports any leak. */
   @Override
   public void close() {
     keyspace.close();

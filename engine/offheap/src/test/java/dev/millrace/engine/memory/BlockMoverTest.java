@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
-/** Which blocks are moved, and what the allocator gains by it. */
+/** Tests which blocks defragmentation moves, and how much memory it reclaims. */
 class BlockMoverTest {
   private static final int BYTES = 1000;
 
@@ -27,7 +27,7 @@ class BlockMoverTest {
     memory.close();
   }
 
-  /** Allocates blocks and keeps a random part of them, each holding its index. */
+  /** Allocates blocks and keeps a random subset, each holding its index. */
   private void keep(int kept, int of) {
     for (int i = 0; i < of; i++) {
       blocks.add(memory.allocate(BYTES));

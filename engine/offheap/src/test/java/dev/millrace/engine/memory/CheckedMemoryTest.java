@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every misuse of memory is caught where it happens, and told with the site of the allocation. */
+/**
+ * Tests that checked mode catches each memory error immediately and reports the allocation site.
+ */
 class CheckedMemoryTest {
   private static long allocateHere(SlabAllocator allocator, long bytes) {
     return allocator.allocate(bytes);

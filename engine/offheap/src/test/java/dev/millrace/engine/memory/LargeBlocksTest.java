@@ -15,9 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Blocks of whole pages share mappings, keep their bytes, and leave neither memory nor mappings.
- */
+/** Tests that page-sized blocks share mappings, keep their contents and leak nothing. */
 class LargeBlocksTest {
   private static final long KIB = 1024;
   private static final long MIB = 1024 * KIB;
@@ -117,7 +115,7 @@ class LargeBlocksTest {
     }
     assertThat(places).doesNotHaveDuplicates();
     assertThat(mappings() - before).isLessThan(1200);
-    // What is left when most of them went does not keep more, and new ones fill the holes.
+    // Replacing most blocks adds few mappings, because new blocks fill the holes.
     for (int i = 0; i < places.length; i++) {
       if (random.nextInt(10) > 0) {
         regions.giveBack(places[i], Pages.PAGE_BYTES);
@@ -169,7 +167,7 @@ class LargeBlocksTest {
       long shrunk = blocks.reallocate(block, 40 * KIB);
       assertThat(Memory.rawLong(shrunk)).isEqualTo(i);
     }
-    // A region of the short places and one, kept for a quick return, of the long ones.
+    // One region of small slots, plus one of large slots that is cached for reuse.
     assertThat(Pages.mappedBytes() - mappedBefore).isLessThanOrEqualTo(128 * MIB);
   }
 }

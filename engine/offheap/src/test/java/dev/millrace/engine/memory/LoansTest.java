@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is lent stays until it is back, and no longer. */
+/** Tests that a lent block stays valid until the loan is returned, and is then released. */
 class LoansTest {
   private static final long BYTES = 40_000;
   private static final long MIB = 1 << 20;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Numbers off-heap stay as they were put, and leave no memory behind. */
+/** Tests that the off-heap list of longs keeps its values and leaks no memory. */
 class LongsTest {
   private static final int NUMBERS = 1_000_000;
 

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Raw memory operations against those of byte arrays. */
+/** Compares raw memory operations with their byte array equivalents. */
 class MemoryTest {
   private static final int BYTES = 4096;
   private final Region region = new Region(BYTES);

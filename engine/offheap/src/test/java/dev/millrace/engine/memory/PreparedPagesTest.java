@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Mappings made before their need are there when asked for, and none is left behind. */
+/** Tests that mappings prepared in the background are handed out on request and never leaked. */
 class PreparedPagesTest {
   private static final long CHUNK = Pages.HUGE_PAGE_BYTES;
 
@@ -60,7 +60,7 @@ class PreparedPagesTest {
     for (int round = 0; round < 100; round++) {
       pages.prepare(500 * CHUNK);
       pages.prepare(CHUNK);
-      // Each round closes a little later in the mapping's turns.
+      // Each round closes at a slightly later stage of the preparation.
       LockSupport.parkNanos(round * 50_000L);
       pages.close();
       assertThat(Pages.mappedBytes()).as("after round %d", round).isEqualTo(mappedBefore);

@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Doubles to text and back, beside exact decimal arithmetic and the library's own parser. */
+/** Checks formatting and parsing of doubles against BigDecimal and the JDK's parser. */
 class RealTextTest {
   private static final int ROUNDS = 200_000;
   private static final MathContext SEVENTEEN = new MathContext(17, RoundingMode.HALF_EVEN);

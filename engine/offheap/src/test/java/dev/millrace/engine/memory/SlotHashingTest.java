@@ -9,9 +9,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which slot a key has in a cluster, and how its hash carries it. */
+/** Tests cluster hash slots, and how the slot is embedded in a key's hash. */
 class SlotHashingTest {
-  /** Puts a key into memory exactly as long as it is, so that a read past either end fails. */
+  /** Copies the key into an exactly sized block, so that an out-of-bounds read fails. */
   private static long with(String key, LongUnaryOperator wanted) {
     byte[] bytes = key.getBytes(StandardCharsets.ISO_8859_1);
     try (SlabAllocator memory = new SlabAllocator()) {
@@ -27,7 +27,7 @@ class SlotHashingTest {
     return (int) with(key, address -> SlotHashing.slot(address, key.length()));
   }
 
-  /** Bit by bit, as the definition has it. */
+  /** A bitwise reference implementation of CRC16. */
   private static int slowCrc(String text) {
     int crc = 0;
     for (int i = 0; i < text.length(); i++) {

@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Regions go round, and those that nobody uses take a bounded amount of memory. */
+/** Tests that regions are reused and that the pool of idle regions is bounded. */
 class SpareRegionsTest {
   private static final long MIB = 1 << 20;
 

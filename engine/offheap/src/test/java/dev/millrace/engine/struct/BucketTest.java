@@ -6,7 +6,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import org.junit.jupiter.api.Test;
 
 class BucketTest {
-  /** The ends of the range; 0, which an empty slot and a link to a child have too, comes last. */
+  /** Boundary values. 0 comes last, because empty slots and child links also have fingerprint 0. */
   private static final long[] FINGERPRINTS = {
     0xffff, 0x8000, 0x7fff, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 0
   };

@@ -73,7 +73,7 @@ final class DictFixture implements AutoCloseable, Dict.Keys {
     Memory.putLong(dict.find(probe, 8, hash) + 8, value);
   }
 
-  /** Frees everything; the allocator then tells whether anything leaked. */
+  /** Frees everything. Closing the allocator reports any leak. */
   @Override
   public void close() {
     dict.forEach(memory::free);

@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The dict against a HashMap under random commands, with snapshot walks, scans, flushes and lazy
- * frees going on at once: whatever happens, a walk emits the cut and a scan misses nobody who
- * stayed.
+ * Compares the dict with a HashMap under random operations, interleaved with snapshot walks, scans,
+ * flushes and lazy frees. A walk must emit the contents as of its start, and a scan must return
+ * every key that was present throughout.
  */
 class DictModelTest {
   private static final int STEPS = 20_000;
@@ -29,7 +29,7 @@ class DictModelTest {
     }
   }
 
-  /** One run: the dict, its model, and what is under way. */
+  /** One run: the dict, its model, and the operations in progress. */
   private static final class Run {
     final long seed;
     final SplittableRandom random;

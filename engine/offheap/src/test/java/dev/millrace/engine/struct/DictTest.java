@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The dict's promises one by one; {@link DictModelTest} has them all at once. */
+/** Tests each dict guarantee in isolation; {@link DictModelTest} tests them in combination. */
 class DictTest {
   private final DictFixture fixture = new DictFixture();
   private final Dict dict = fixture.dict;
@@ -77,7 +77,7 @@ class DictTest {
     scanEachOnce(5000);
   }
 
-  /** DEBUG DIGEST relies on it: what it is told twice cancels out. */
+  /** DEBUG DIGEST relies on this: a key visited twice would cancel out of the XOR. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 100, 1000})
   void shouldScanEachKeyOnceHoweverFarTheTableHasMoved(int steps) {
@@ -320,7 +320,7 @@ class DictTest {
       }
       foundOfAbsent += Dict.touchEntryStored(state, fixture.hashOf(-key)) == 0 ? 0 : 1;
     }
-    // Not those whose bucket has a child and which are there.
+    // Entries in a child bucket are not reached, so expect less than 100 %.
     assertThat(reached).isGreaterThan(asked * 8 / 10);
     assertThat(whileMoving).isGreaterThan(asked / 10);
     assertThat(foundOfAbsent).isLessThan(100);

@@ -9,13 +9,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The estimator's error, and that the sparse form holds what the dense one does. */
+/** Tests the estimator's error, and that the sparse and dense encodings agree. */
 class HyperLogLogTest {
   private static final int SETS = 1_500;
 
   /**
-   * 1.04 / sqrt(16384) is 0.8125 %. What SETS sets show of it varies itself by 1 / sqrt(2 * SETS),
-   * 1.8 % of it; with a fixed seed what is seen stays what it is.
+   * The theoretical error is 1.04 / sqrt(16384) = 0.8125 %. The measured error varies by a relative
+   * 1 / sqrt(2 * SETS) = 1.8 %, but the fixed seed makes it reproducible.
    */
   private static final double STANDARD_ERROR_MAX = 0.0081;
 
@@ -62,7 +62,7 @@ class HyperLogLogTest {
       SparseRegisters registers = new SparseRegisters();
       registers.begin();
       while (bytes < 6_000) {
-        // Ascending and jumping back, so that searches begin where the last one was, and do not.
+        // Mix ascending runs with jumps, so that only some searches resume from the last position.
         int register = random.nextInt(HyperLogLog.REGISTERS);
         for (int i = random.nextInt(6); i >= 0 && register < HyperLogLog.REGISTERS; i--) {
           int rank = 1 + random.nextInt(3);
@@ -119,7 +119,7 @@ class HyperLogLogTest {
     }
   }
 
-  /** Makes a dense value without elements, by way of a sparse one. */
+  /** Creates an empty dense value by converting an empty sparse one. */
   private static void empty(long dense, long scratch) {
     HyperLogLog.create(scratch);
     assertThat(HyperLogLog.toDense(scratch, HyperLogLog.EMPTY_BYTES, dense)).isTrue();

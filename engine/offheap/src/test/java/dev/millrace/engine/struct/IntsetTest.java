@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Intsets against a sorted set. */
+/** Compares intsets with a TreeSet. */
 class IntsetTest {
   @ParameterizedTest
   @ValueSource(longs = 1)
@@ -25,7 +25,7 @@ class IntsetTest {
       int width = 2;
       for (int step = 0; step < 5000; step++) {
         String where = "seed " + seed + ", step " + step;
-        // The widths come one after another, so that each is filled before the next begins.
+        // Widen the values in phases, so that each encoding width is exercised before the upgrade.
         int bits = step < 1500 ? 12 : step < 3000 ? 30 : 62;
         long number = random.nextLong() >> 64 - bits;
         if (random.nextInt(3) == 0 && !model.isEmpty()) {
@@ -95,7 +95,7 @@ class IntsetTest {
     }
   }
 
-  /** A set in a block exactly as long as it is. */
+  /** An intset in an exactly sized block. */
   private static final class Numbers implements AutoCloseable {
     private final SlabAllocator memory = new SlabAllocator();
     long set = memory.allocate(Intset.EMPTY_BYTES);

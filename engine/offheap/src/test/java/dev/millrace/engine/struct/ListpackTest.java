@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Listpacks against a list of strings, and against the format's own examples. */
+/** Compares listpacks with a list of strings and with known encodings. */
 class ListpackTest {
   private static final String[] NUMBERS = {
     "0",
@@ -222,7 +222,7 @@ class ListpackTest {
         for (int i = random.nextInt(3); i >= 0 && cut > 0; i--) {
           bytes[random.nextInt(Math.min(cut, 200))] = (byte) random.nextInt();
         }
-        // Exactly as long as it is: a look beyond is a fault of the checked memory.
+        // An exactly sized block, so that checked memory catches any over-read.
         long copy = memory.allocate(Math.max(cut, 1));
         Memory.put(copy, bytes, 0, cut);
         if (ListpackValidation.isSound(copy, cut)) {
@@ -256,7 +256,7 @@ class ListpackTest {
     };
   }
 
-  /** A listpack in a block exactly as long as it may need to be, and a place for arguments. */
+  /** A listpack in a tightly sized block, plus scratch space for arguments. */
   private static final class Pack implements AutoCloseable {
     private static final int SCRATCH = 32 * 1024;
     final SlabAllocator memory = new SlabAllocator();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A quicklist beside a list of strings, in checked memory. */
+/** Compares a quicklist with a list of strings, using checked memory. */
 class QuicklistModelTest {
   private static final int STEPS = 6_000;
 
@@ -31,7 +31,7 @@ class QuicklistModelTest {
   void nothingIsLeft() {
     list.freeDetached();
     while (list.freeSome(7)) {
-      // A slice after the other.
+      // Free incrementally until done.
     }
     memory.close();
     text.close();
@@ -73,11 +73,11 @@ class QuicklistModelTest {
     list.create();
     for (int step = 0; step < STEPS; step++) {
       String where = "limit " + limit + ", seed " + seed + ", step " + step;
-      // Long phases of growth and of decline, so that every size is met.
+      // Alternate long phases of growing and shrinking, to cover all sizes.
       boolean grows = step / 800 % 2 == 0;
       int choice = random.nextInt(grows ? 12 : 18);
       if (model.isEmpty() || choice < 6) {
-        // Now at both ends, now at one.
+        // Alternate between pushing at both ends and at one end.
         boolean first = step / 200 % 3 == 0 ? random.nextBoolean() : step / 200 % 3 == 1;
         push(first, value(random));
       } else {
@@ -137,7 +137,7 @@ class QuicklistModelTest {
     cursor.open(list, random.nextBoolean() ? index : index - model.size());
   }
 
-  /** Some of the elements met on the way from an index are removed, the others looked at. */
+  /** Iterates from an index, verifying each element and removing some at random. */
   private void removeSeveral(RandomGenerator random, int index) {
     boolean forward = random.nextBoolean();
     open(random, index);
@@ -204,7 +204,7 @@ class QuicklistModelTest {
     long nodes = list.nodes();
     long bytes = memory.usedBytes();
     while (list.freeSome(100)) {
-      // All of it.
+      // Free the whole list.
     }
     list.create();
     for (int i = 0; i < 20_000; i++) {

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
-/** A tree whose items are blocks of one long, their order among equal prefixes. */
+/** A tree whose items each hold one long, which breaks ties between equal prefixes. */
 final class TreeFixture implements AutoCloseable {
-  /** A place among the items of one prefix. */
+  /** A search target among items with the same prefix. */
   static final class Place implements Tree.Target {
     long wanted;
 
@@ -53,7 +53,9 @@ final class TreeFixture implements AutoCloseable {
     return item != 0;
   }
 
-  /** The invariant: order, copies of first slots, sums, links, room, and the memory counted. */
+  /**
+   * Checks the invariants: order, separator slots, subtree counts, links, capacity and accounting.
+   */
   void requireSound() {
     if (tree.root == 0) {
       assertThat(tree.size).isZero();
@@ -120,7 +122,7 @@ final class TreeFixture implements AutoCloseable {
     }
   }
 
-  /** Frees everything; the allocator then tells whether anything leaked. */
+  /** Frees everything. Closing the allocator reports any leak. */
   @Override
   public void close() {
     tree.freeSome(Long.MAX_VALUE, memory::free);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The tree against a TreeSet under random changes, in memory that tells a wrong access. */
+/** Compares the tree with a TreeSet under random changes, using checked memory. */
 class TreeModelTest {
   private static final int STEPS = 30_000;
 
@@ -53,7 +53,7 @@ class TreeModelTest {
       this.random = new SplittableRandom(seed);
       this.fixture = fixture;
       this.tree = fixture.tree;
-      // From all in one prefix to hardly any two in one.
+      // Depending on the seed, prefixes are all equal, often equal, or almost unique.
       this.prefixes = seed % 3 == 0 ? 1 : seed % 3 == 1 ? 50 : 1L << 40;
     }
 
@@ -62,7 +62,7 @@ class TreeModelTest {
       return new Slot(prefix, random.nextLong(prefixes > 50 ? 4 : 20_000));
     }
 
-    /** One that is in, near the middle of somewhere, or one drawn. */
+    /** Returns either an existing slot or a random one. */
     Slot probe() {
       Slot slot = drawn();
       if (random.nextBoolean()) {
@@ -98,7 +98,7 @@ class TreeModelTest {
     }
 
     void insert(Slot slot) {
-      // Now and then in order at one end.
+      // Sometimes insert sequentially at either end.
       if (random.nextInt(3) == 0 && !model.isEmpty()) {
         slot =
             random.nextBoolean()

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users, rules, denials and the log of denials beside redis-server. */
+/** Compares ACL users, rules, denials and ACL LOG with redis-server. */
 @Timeout(120)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")
 class AclBesideRedisTest {
   @TempDir Path directory;
@@ -37,7 +37,7 @@ class AclBesideRedisTest {
     talk.close();
   }
 
-  /** Applies rules one by one, and compares what the user has become after each. */
+  /** Applies rules one by one, comparing ACL GETUSER and ACL LIST after each. */
   private void rules(String user, String... rules) {
     for (String rule : rules) {
       List<Object> command = new ArrayList<>(List.of("ACL", "SETUSER", user));
@@ -89,7 +89,7 @@ class AclBesideRedisTest {
 
   @Test
   void shouldJudgeCallsAsRedisDoes() {
-    // What is excepted from the categories Redis lists in no order, so only its judgement counts.
+    // Redis lists category exceptions in arbitrary order, so compare only ACL DRYRUN results.
     talk.play(
         """
         0 ACL|SETUSER|bob|on|nopass|~key*|%R~r*|%W~w*|&ch*|+@all|-@dangerous|-get
@@ -214,7 +214,7 @@ class AclBesideRedisTest {
         """);
   }
 
-  /** An event of the log without its age and the client's description. */
+  /** An ACL LOG entry without its age and client info. */
   private static String event(Object entry) {
     List<?> fields = (List<?>) entry;
     StringBuilder text = new StringBuilder();
@@ -268,7 +268,7 @@ class AclBesideRedisTest {
         0 CONFIG|SET|requirepass|
         0 ACL|LIST
         """);
-    // A new connection is asked when the default user has a password, or is off.
+    // A new connection gets NOAUTH unless the default user is on and has nopass.
     for (String rules : List.of(">x", "resetpass", "nopass", "off", "on")) {
       talk.say(0, "ACL", "SETUSER", "default", rules);
       for (Peer peer : List.of(talk.ours(), talk.real())) {
@@ -311,7 +311,7 @@ class AclBesideRedisTest {
   @Test
   void shouldListCategoriesAsRedisDoes() {
     talk.play("0 ACL|CAT\n0 ACL|CAT|nosuch\n0 ACL|CAT|a|b\n0 ACL|USERS\n0 ACL|NOSUCH\n0 ACL");
-    // Only the commands that both know: there are some of our own.
+    // Compare only commands that both servers have; Millrace has additional ones.
     TreeSet<String> known = names(talk.ours(0));
     known.retainAll(names(talk.real(0)));
     for (Object category : (List<?>) talk.real(0).call("ACL", "CAT")) {

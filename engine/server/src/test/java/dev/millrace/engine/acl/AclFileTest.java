@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users that are written down: the ACL file, and {@code user} lines of the configuration file. */
+/** Tests users defined in the ACL file and in {@code user} lines of the configuration file. */
 @Timeout(60)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")
 class AclFileTest {
   private static final String USERS =

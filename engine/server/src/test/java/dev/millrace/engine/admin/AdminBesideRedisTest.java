@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The administration commands, reply by reply beside a real Redis. */
+/** Compares the replies of admin commands with a real Redis. */
 @Tag("server")
 class AdminBesideRedisTest {
   @Test
@@ -150,7 +150,7 @@ class AdminBesideRedisTest {
     try (AdminFixture admin = new AdminFixture()) {
       List<String> ours = fields(admin.both.ourReply(0, "CLIENT", "INFO"));
       List<String> theirs = fields(admin.both.theirReply(0, "CLIENT", "INFO"));
-      // Those of Redis 7.2 come last.
+      // The fields added in Redis 7.2 come last.
       theirs.addAll(List.of("lib-name", "lib-ver"));
       assertThat(ours).isEqualTo(theirs);
     }
@@ -216,7 +216,7 @@ class AdminBesideRedisTest {
     }
   }
 
-  /** The subcommands that are in both, in the order of their names; a hash table orders Redis's. */
+  /** The subcommands that both servers have, sorted by name because Redis uses hash order. */
   private static List<?> subcommands(List<?> info, List<?> other) {
     Set<String> known = new TreeSet<>();
     Wire.list(other.get(9)).forEach(child -> known.add((String) Wire.list(child).get(0)));
@@ -258,9 +258,7 @@ class AdminBesideRedisTest {
     }
   }
 
-  /**
-   * Without the versions in which an argument fell out of use: declarations have only those in use.
-   */
+  /** Strips {@code deprecated_since}, which Millrace's argument declarations do not record. */
   private static @Nullable Object current(@Nullable Object docs) {
     if (!(docs instanceof List<?> list)) {
       return docs;
@@ -350,7 +348,7 @@ class AdminBesideRedisTest {
         .toList();
   }
 
-  /** Bloom filters, what Redis has since 7.2, 7.4, 8.0 and 8.4, and what is ours. */
+  /** Matches Bloom filter commands, commands added in Redis 7.2 to 8.4, and Millrace's own. */
   private static boolean isBeyondRedis(String name) {
     return name.startsWith("bf.")
         || name.matches("client\\|(setinfo|no-touch|capa)")
@@ -538,7 +536,7 @@ class AdminBesideRedisTest {
           name.startsWith("cmdstat_")
               || name.startsWith("latency_percentiles_")
               || name.equals("errorstat_ERR"));
-      // Ours stand among them; Redis's are all there, in its order.
+      // Ignore Millrace's extra fields; all Redis fields must appear in the same order.
       ours.retainAll(theirs);
       assertThat(ours).isEqualTo(theirs);
     }
@@ -554,7 +552,7 @@ class AdminBesideRedisTest {
     }
   }
 
-  /** The names of a map in their order, those of a map within it too. */
+  /** The keys of a map reply in order, including those of nested maps. */
   private static List<String> mapNames(@Nullable String reply) {
     return Objects.requireNonNull(reply)
         .lines()

@@ -48,8 +48,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The administration commands beside a real Redis, over a server of which nothing runs: what it is
- * asked to do is written down in {@link #asked}.
+ * Runs admin commands against both a real Redis and a stubbed server, which only records the
+ * requested actions in {@link #asked}.
  *
  * <p>Owned by: the test's thread.
  */
@@ -81,7 +81,7 @@ final class AdminFixture implements AutoCloseable {
     options.addAll(List.of(more));
     both = new SideBySide(RealRedis.start(options.toArray(new String[0])), "", 1, sessions);
     try {
-      // What RealRedis sets for itself.
+      // The same defaults that RealRedis applies.
       options.addAll(List.of("--save", "", "--appendonly", "no"));
       new ConfigLoader(config, "Millrace")
           .load(ServerArguments.parse(options), new ByteArrayInputStream(new byte[0]));
@@ -167,7 +167,9 @@ final class AdminFixture implements AutoCloseable {
             new InfoCommand(() -> InfoSections.inOrder(config, List.of(), sections)));
   }
 
-  /** Each line is a command, its words divided by bars; replies must be the same to the byte. */
+  /**
+   * Runs one command per line, with arguments separated by '|'. Replies must match byte for byte.
+   */
   void same(int client, String lines) {
     for (String line : lines.strip().split("\n")) {
       both.same(client, (Object[]) line.strip().split("\\|", -1));

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What administration commands do to a running server: its clients, its files, its end. */
+/** Tests the effects of admin commands on a running server's clients, files and shutdown. */
 @Timeout(60)
 @Tag("server")
 class AdminServerTest {

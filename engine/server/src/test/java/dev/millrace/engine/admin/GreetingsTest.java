@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What client libraries of today say unasked when they connect. */
+/** Tests the commands that current client libraries send automatically on connect. */
 @Tag("server")
 class GreetingsTest {
   @TempDir Path directory;
@@ -29,7 +29,7 @@ class GreetingsTest {
           .isEqualTo("-ERR lib-name cannot contain spaces, newlines or special characters.\r\n");
       assertThat(client.wire("CLIENT", "SETINFO", "lib", "a"))
           .isEqualTo("-ERR Unrecognized option 'lib'\r\n");
-      // They still are those of the library behind the connection.
+      // RESET keeps the library name and version.
       assertThat(client.wire("RESET")).isEqualTo("+RESET\r\n");
       assertThat(client.wire("CLIENT", "INFO")).contains(" lib-name=redis-py(x_v1.0) ");
       assertThat(client.wire("CLIENT", "SETINFO", "LIB-NAME", "")).isEqualTo("+OK\r\n");

@@ -29,7 +29,7 @@ final class Wire {
     return (List<?>) Objects.requireNonNull(value);
   }
 
-  /** A flat list of names and values. */
+  /** Converts a flat list of alternating names and values to a map. */
   static Map<String, Object> map(@Nullable Object value) {
     List<?> flat = list(value);
     Map<String, Object> map = new TreeMap<>();

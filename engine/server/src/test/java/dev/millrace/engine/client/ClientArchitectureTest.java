@@ -16,7 +16,9 @@ import dev.millrace.engine.net.Network;
 import dev.millrace.engine.net.SocketLayer;
 import io.netty.util.NetUtil;
 
-/** The benchmarks measure every server through this package, so it must not know Millrace's. */
+/**
+ * The benchmarks use this client for every server, so it must not depend on Millrace's server code.
+ */
 @AnalyzeClasses(
     packages = "dev.millrace.engine.client",
     importOptions = ImportOption.DoNotIncludeTests.class)
@@ -30,7 +32,7 @@ class ClientArchitectureTest {
                   .or(equivalentTo(SocketLayer.class))
                   // Clocks and sockets, which a simulation replaces.
                   .or(belongToAnyOf(Machine.class, Environment.class, Network.class))
-                  // It does nothing on a thread that is not an executor.
+                  // CoreAffinity is a no-op outside the executor thread.
                   .or(equivalentTo(CoreAffinity.class))
                   // The JDK cannot write an IPv6 address in its short form.
                   .or(equivalentTo(NetUtil.class)));

@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
-/** A listening socket on the loopback interface, whose side of a connection the test plays. */
+/** A loopback listener that lets a test act as the server side of a connection. */
 final class LocalPeer implements AutoCloseable {
   static final int TIMEOUT_MILLIS = 30_000;
 

@@ -10,7 +10,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random commands on bits answered by Millrace and by a real Redis: replies, bytes, effects. */
+/**
+ * Runs random bitmap commands on Millrace and a real Redis, comparing replies, values and effects.
+ */
 @Tag("server")
 class BitmapBesideRedisTest {
   private static final int COMMANDS = Integer.getInteger("millrace.differential", 3_000);

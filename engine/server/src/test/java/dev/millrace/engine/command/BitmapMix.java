@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Random commands on bits of strings, with what changes those strings otherwise in between.
+ * Random bitmap commands, interleaved with other writes to the same keys.
  *
  * <p>Owned by: the test's thread.
  */
@@ -26,7 +26,7 @@ final class BitmapMix {
     this.clients = clients;
   }
 
-  /** Runs so many commands. */
+  /** Runs the given number of random commands. */
   void run(int commands) {
     for (int i = 0; i < commands; i++) {
       int client = random.nextInt(clients);
@@ -111,8 +111,8 @@ final class BitmapMix {
     int last = make.below(5);
     boolean onlyReads = readOnly || make.chance(4);
     if (!onlyReads) {
-      // Where the string grew and nothing fitted, Redis does not propagate and Millrace does; this
-      // always fits.
+      // Start with a SET that cannot overflow. If the string grows but every write overflows,
+      // Millrace propagates the command and Redis does not.
       command.addAll(List.of("SET", "u1", make.below(90), make.below(2)));
     }
     for (int i = 0; i < last; i++) {

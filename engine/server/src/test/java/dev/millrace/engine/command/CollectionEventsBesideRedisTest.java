@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What keyspace notifications and WATCH tell of hashes and sets, beside redis-server. */
+/** Compares keyspace notifications and WATCH for hashes and sets with redis-server. */
 @Timeout(120)
 @Tag("server")
 class CollectionEventsBesideRedisTest {

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random commands of hashes and sets by Millrace and by a real Redis: replies and effects. */
+/**
+ * Runs random hash and set commands on Millrace and a real Redis, comparing replies and effects.
+ */
 @Tag("server")
 class CollectionsBesideRedisTest {
   private static final int COMMANDS = Integer.getInteger("millrace.differential", 2_500);

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A random mixture of every command of these groups, several clients taking turns, run on
- * Millrace's handlers and a real Redis side by side.
+ * Runs random string, generic and transaction commands from several clients on both Millrace's
+ * handlers and a real Redis.
  *
  * <p>Owned by: the test's thread.
  */
 final class CommandMix {
-  /** The keys the commands meet on, and the one that sometimes holds a list. */
+  /** The keys that the commands use. The last one sometimes holds a list. */
   static final List<String> KEYS = List.of("a", "b", "c", "d", "counter", "\0bin\t", "list");
 
   static final int DATABASES = 3;
@@ -31,7 +31,7 @@ final class CommandMix {
     this.inMulti = new boolean[clients];
   }
 
-  /** Runs so many commands, and ends the transactions that are still open. */
+  /** Runs the given number of commands, then discards any open transactions. */
   void run(int commands) {
     for (int i = 0; i < commands; i++) {
       int client = random.nextInt(database.length);
@@ -166,7 +166,7 @@ final class CommandMix {
   }
 
   private static void keys(SideBySide both, RandomCommands make, int client, boolean inMulti) {
-    // What EXEC would tell in each server's own order is not asked for inside a transaction.
+    // Skip commands with unordered replies inside MULTI, because EXEC replies are compared exactly.
     switch (make.below(inMulti ? 4 : 8)) {
       case 0 -> both.same(client, make.anyOf("DEL", "UNLINK"), anyKey(make), make.key());
       case 1 -> both.same(client, "EXISTS", anyKey(make), make.key(), make.key());
@@ -184,7 +184,8 @@ final class CommandMix {
         if (make.chance(2)) {
           options.add(List.of(make.anyOf("TYPE"), make.anyOf("string", "list", "none", "foo")));
         }
-        // A small count stops each server at another key, so only the errors can be compared.
+        // With a small COUNT the servers stop at different keys, so use only large or invalid
+        // counts.
         Object count = options.getFirst().get(1);
         if (count.toString().matches("[1-9]\\d{0,3}")) {
           options.set(0, List.of("COUNT", "10000"));
@@ -286,7 +287,7 @@ final class CommandMix {
   private static void exchange(SideBySide both, RandomCommands make, int client) {
     Object key = make.key();
     if (both.ourReply(client, "TYPE", key).equals("+list\r\n")) {
-      both.same(client, "TYPE", key); // a copy of the list, whose payload is another part's
+      both.same(client, "TYPE", key); // a copy of the list; list payloads are tested elsewhere
       return;
     }
     String our = both.ourReply(client, "DUMP", key);

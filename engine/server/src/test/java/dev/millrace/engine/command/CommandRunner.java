@@ -56,10 +56,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs commands without sockets or threads: bytes go through the decoder and the dispatcher, and
- * what is replied and what would go to the replication stream come out as text, one char per byte.
+ * Runs commands through the decoder and dispatcher without sockets or threads. Replies and
+ * propagated commands are returned as text, one char per byte.
  *
- * <p>Time stands still until a test moves it. Closing checks that no memory is lost.
+ * <p>The clock advances only when the test moves it. Closing checks for memory leaks.
  *
  * <p>Owned by: the test's thread.
  */
@@ -70,7 +70,7 @@ public final class CommandRunner implements AutoCloseable {
 
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-  /** The moment at which every runner begins, in Unix milliseconds. */
+  /** The initial clock value, in Unix milliseconds. */
   public static final long START_MILLIS = 1_700_000_000_000L;
 
   private final CommandTable table = new CommandTable();
@@ -105,17 +105,19 @@ public final class CommandRunner implements AutoCloseable {
   private boolean memoryLimited;
   private long sparseBytesMax = 3000;
 
-  /** A server of nothing but its commands, those of such parts, and an empty dataset. */
+  /**
+   * Creates a runner with an empty dataset, the built-in commands and those of the given plugins.
+   */
   public CommandRunner(long seed, ServerPart... others) {
     this(KeyHashing.PLAIN, seed, others);
   }
 
-  /** The same with keys that are hashed so: by slots as in a cluster, or not. */
+  /** Creates a runner with the given key hashing: by cluster slot, or plain. */
   public CommandRunner(KeyHashing hashing, long seed, ServerPart... others) {
     this(RedisVersion.V7_0, hashing, seed, others);
   }
 
-  /** A server that reports this version; the other constructors give 7.0, as Debian's Redis is. */
+  /** Reports the given Redis version. The other constructors use 7.0, to match Debian's Redis. */
   public CommandRunner(RedisVersion version, long seed, ServerPart... others) {
     this(version, KeyHashing.PLAIN, seed, others);
   }
@@ -180,12 +182,12 @@ public final class CommandRunner implements AutoCloseable {
         new FunctionCommands(scriptEngine, libraries, () -> true));
   }
 
-  /** What scripts run on. */
+  /** The script cache. */
   public Scripts scripts() {
     return scripts;
   }
 
-  /** What functions run on. */
+  /** The function libraries. */
   public Libraries libraries() {
     return libraries;
   }
@@ -201,22 +203,22 @@ public final class CommandRunner implements AutoCloseable {
     return session;
   }
 
-  /** The one client of a test that needs no more. */
+  /** The default client, created on first use. */
   public Session client() {
     return sessions.isEmpty() ? connect() : sessions.getFirst();
   }
 
-  /** Runs a command of {@link #client}; its reply as the bytes that would be sent. */
+  /** Runs a command on {@link #client} and returns the raw reply. */
   public String wire(Object... arguments) {
     return client().wire(arguments);
   }
 
-  /** What the commands see. */
+  /** The context passed to command handlers. */
   public Call call() {
     return call;
   }
 
-  /** What went to the stream since the last call, each as {@code db> argument argument}. */
+  /** The commands propagated since the last call, each as {@code db> argument argument}. */
   public List<String> takeStream() {
     return takeStreamArguments().stream()
         .map(command ->
@@ -224,14 +226,16 @@ public final class CommandRunner implements AutoCloseable {
         .toList();
   }
 
-  /** What went to the stream since the last call: the database, then the command's arguments. */
+  /**
+   * The commands propagated since the last call, each as the database followed by the arguments.
+   */
   public List<List<String>> takeStreamArguments() {
     List<List<String>> taken = List.copyOf(stream);
     stream.clear();
     return taken;
   }
 
-  /** The settings, of which the encodings' are read live. */
+  /** The configuration. Changes to encoding limits take effect immediately. */
   public Config config() {
     return config;
   }
@@ -253,12 +257,12 @@ public final class CommandRunner implements AutoCloseable {
     return nowMillis;
   }
 
-  /** Lets time pass between two commands. */
+  /** Advances the clock. */
   public void advanceMillis(long millis) {
     nowMillis += millis;
   }
 
-  /** Sets the time, to run beside a server that has its own. */
+  /** Sets the clock, to keep it in step with a real server. */
   public void setMillis(long millis) {
     nowMillis = millis;
   }
@@ -278,7 +282,7 @@ public final class CommandRunner implements AutoCloseable {
     memoryLimited = value;
   }
 
-  /** Makes a key hold a list, as {@code LPUSH key x} does, whatever it held before. */
+  /** Replaces the key with the list that {@code LPUSH key x} would create. */
   public void putList(int database, String key) {
     byte[] bytes = key.getBytes(StandardCharsets.ISO_8859_1);
     try (Region region = new Region(bytes.length + 1L)) {
@@ -369,7 +373,7 @@ public final class CommandRunner implements AutoCloseable {
       return this;
     }
 
-    /** Sets whether commands run as those of a master or an AOF do. */
+    /** Sets whether commands run as if they came from a master or the AOF. */
     public void masterOrInternal(boolean value) {
       client.masterOrInternal(value);
     }
@@ -380,12 +384,12 @@ public final class CommandRunner implements AutoCloseable {
       return this;
     }
 
-    /** Runs a command; arguments are {@code byte[]} or anything with a text. */
+    /** Runs a command. Arguments other than {@code byte[]} are converted with {@code toString}. */
     public String wire(Object... arguments) {
       return send(encode(arguments));
     }
 
-    /** Runs what these bytes ask for; the reply as the bytes that would be sent. */
+    /** Runs the encoded commands and returns the raw replies. */
     public String send(byte[] bytes) {
       received.reset();
       input.clear();
@@ -408,9 +412,9 @@ public final class CommandRunner implements AutoCloseable {
     }
 
     /**
-     * Runs what these bytes ask for again and again, keeping neither replies nor the stream.
+     * Runs the encoded commands repeatedly, discarding replies and effects.
      *
-     * @return how many bytes of heap this thread allocated meanwhile
+     * @return the heap bytes that this thread allocated meanwhile
      */
     public long allocatedBytes(int times, byte[] bytes) {
       input.clear();
@@ -436,7 +440,7 @@ public final class CommandRunner implements AutoCloseable {
     }
   }
 
-  /** A command as a client sends it. */
+  /** Encodes a command as RESP. */
   public static byte[] encode(Object... arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes(("*" + arguments.length + "\r\n").getBytes(StandardCharsets.US_ASCII));

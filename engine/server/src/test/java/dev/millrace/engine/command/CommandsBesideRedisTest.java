@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random commands answered by Millrace's handlers and by a real Redis, replies compared. */
+/** Runs random commands on Millrace's handlers and a real Redis, and compares the replies. */
 @Tag("server")
 class CommandsBesideRedisTest {
   private static final int COMMANDS = 2_500;

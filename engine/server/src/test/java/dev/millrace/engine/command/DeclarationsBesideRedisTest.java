@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What each command declares is what COMMAND INFO and COMMAND DOCS of a real Redis list. */
+/** Compares command declarations with COMMAND INFO and COMMAND DOCS of a real Redis. */
 @Tag("server")
 class DeclarationsBesideRedisTest {
   private static final Set<String> GROUPS =
@@ -64,7 +64,7 @@ class DeclarationsBesideRedisTest {
       }
     });
     expected.addAll(List.of("dbsize", "flushdb", "flushall", "restore-asking"));
-    // Commands of the generic group that belong to other parts: they wait, or migrate.
+    // These generic commands are declared by other subsystems.
     expected.removeAll(List.of("wait", "migrate"));
     assertThat(declared().stream().map(Command::name))
         .containsExactlyInAnyOrderElementsOf(expected);
@@ -115,7 +115,7 @@ class DeclarationsBesideRedisTest {
         "flags",
         new TreeSet<>(
             command.flags().stream()
-                .filter(flag -> flag != CommandFlag.MAY_REPLICATE) // which COMMAND does not tell
+                .filter(flag -> flag != CommandFlag.MAY_REPLICATE) // COMMAND does not report this flag
                 .map(CommandFlag::word)
                 .toList()));
     out.put("categories", new TreeSet<>(command.categories().stream().map(c -> "@" + c).toList()));

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** HGETDEL, HGETEX and HSETEX: what they answer, and what goes to the stream. */
+/** Tests the replies and propagation of HGETDEL, HGETEX and HSETEX. */
 class FieldExchangeTest {
   private static final long START = CommandRunner.START_MILLIS;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Fields of hashes that expire: what commands answer, what goes to the stream, what is left. */
+/** Tests hash field expiry: replies, propagation and deletion. */
 @Tag("server")
 class FieldExpiryTest {
   private static final long START = CommandRunner.START_MILLIS;
@@ -133,7 +133,7 @@ class FieldExpiryTest {
       ExpiryTurns turns = runner.keyspace().expiryTurns();
       turns.begin();
       while (turns.goOn(false)) {
-        // The next slice.
+        // Run slices until the expiry cycle ends.
       }
       assertThat(wire(runner, "EXISTS large")).isEqualTo(":0\r\n");
       assertThat(wire(runner, "DBSIZE")).isEqualTo(":2000\r\n");
@@ -207,7 +207,7 @@ class FieldExpiryTest {
     }
   }
 
-  /** Puts a key away and takes it up again, as a restart does. */
+  /** Round-trips a key through DUMP and RESTORE, as a restart would. */
   private static void restore(CommandRunner master, String key) {
     String dump = master.wire("DUMP", key);
     if (dump.startsWith("$-1")) {

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Random commands on geo indexes: positions all over the earth, in a city and near its edges, and
- * searches from a few metres to round the globe.
+ * Random geo commands. Positions are worldwide, within one city, or near the coordinate limits, and
+ * search radii range from metres to the whole globe.
  *
  * <p>Owned by: the test's thread.
  */
@@ -21,7 +21,7 @@ final class GeoMix {
     this.make = make;
   }
 
-  /** Makes a sorted set of any scores, and a key that is none. */
+  /** Creates a sorted set with non-geo scores, and a key of the wrong type. */
   void prepare(int client) {
     both.same(client, "DEL", "plain", "text");
     both.same(
@@ -45,7 +45,7 @@ final class GeoMix {
     both.same(client, "SET", "text", "hello");
   }
 
-  /** One random command of a client. */
+  /** Runs one random command on the given client. */
   void one(int client) {
     switch (make.below(12)) {
       case 0, 1, 2 -> add(client);
@@ -225,7 +225,7 @@ final class GeoMix {
     both.same(client, "ZRANGE", key, "0", "-1", "WITHSCORES");
   }
 
-  /** Everything in every key. */
+  /** Compares the contents of all keys. */
   void compare(int client) {
     KEYS.forEach(key -> compare(client, key));
   }

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A random mixture of all commands of hashes, on hashes of every size, on Millrace's handlers and a
- * real Redis side by side. Bounds of the small form change on the way.
+ * Runs random hash commands, on hashes of all sizes, on both Millrace's handlers and a real Redis.
+ * The listpack limits change during the run.
  *
  * <p>Owned by: the test's thread.
  */
@@ -26,7 +26,7 @@ final class HashMix {
     this.clients = clients;
   }
 
-  /** Runs so many commands. */
+  /** Runs the given number of random commands. */
   void run(int commands) {
     for (int i = 0; i < commands; i++) {
       int client = make.below(clients);
@@ -116,7 +116,7 @@ final class HashMix {
     return both.ourReply(client, "OBJECT", "ENCODING", key).contains("listpack");
   }
 
-  /** A command that shows a whole hash: a small one in the same order. */
+  /** Compares a reply that lists a whole hash. Order matters only for the listpack encoding. */
   private void whole(int client, Object... command) {
     if (hasOrder(client, command[1])) {
       both.same(client, command);
@@ -135,12 +135,12 @@ final class HashMix {
       options.add(List.of(make.anyOf("TYPE"), "hash"));
     }
     String count = make.chance(4) ? make.integer() : "100000";
-    // A small count stops each server at another field, so only the errors can be compared.
+    // With a small COUNT the servers stop at different fields, so use only large or invalid counts.
     count = count.matches("[1-9]\\d{0,3}") ? "20000" : count;
     options.add(List.of(make.anyOf("COUNT"), count));
     Object cursor = make.chance(10) ? make.anyOf("abc", "-0", "", "1.5", "+0") : "0";
     Object[] command = make.command(List.of("HSCAN", key, cursor), options);
-    // Without its last word it may have no count left.
+    // The generator may have dropped the last argument, which can be the count.
     if (List.of(command).contains(count)
         || both.ourReply(client, "TYPE", key).equals("+string\r\n")) {
       whole(client, command);
@@ -192,7 +192,7 @@ final class HashMix {
         new Object[] {"RESTORE", target, "0", CommandMix.payload(their), "REPLACE"},
         new Object[] {"RESTORE", target, "0", CommandMix.payload(our), "REPLACE"});
     both.same(client, "OBJECT", "ENCODING", target);
-    // Each kept the other's order.
+    // Each server now has the other's field order.
     both.sameInAnyOrder(client, "HGETALL", target);
     both.same(client, "DEL", target);
   }
@@ -205,7 +205,7 @@ final class HashMix {
     }
   }
 
-  /** Compares all that is there. */
+  /** Compares the type, encoding and contents of all keys. */
   void compareDatasets() {
     both.sameInAnyOrder(0, "KEYS", "*");
     for (String key : KEYS) {

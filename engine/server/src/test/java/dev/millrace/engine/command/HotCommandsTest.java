@@ -12,14 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * L6: the commands a server runs most allocate nothing. Measured in a JVM of its own, for checked
- * memory, which is on in tests, keeps a stack trace for each allocation.
+ * L6: hot commands must not allocate on the heap. Measured in a separate JVM, because checked
+ * memory, which is enabled in tests, records a stack trace for each allocation.
  */
 class HotCommandsTest {
   private static final int WARM_UP = 20_000;
   private static final int MEASURED = 5_000;
 
-  /** Below this many bytes for all calls measured, what was allocated is not by the calls. */
+  /** A total below this over all measured calls is JVM noise. */
   private static final long NOISE_BYTES = 16 * 1024;
 
   @Test
@@ -57,7 +57,7 @@ class HotCommandsTest {
             client.allocatedBytes(WARM_UP, bytes);
             long allocated = client.allocatedBytes(MEASURED, bytes);
             if (allocated >= NOISE_BYTES) {
-              // What the JVM allocates when it loads or recompiles code does not recur.
+              // Measure again: allocations for class loading or recompilation do not recur.
               allocated = client.allocatedBytes(MEASURED, bytes);
             }
             System.out.println("measured " + name + " " + allocated);
@@ -120,7 +120,7 @@ class HotCommandsTest {
     return all;
   }
 
-  /** A sorted set that is small or large as its key is, which is one of its members too. */
+  /** Sorted set commands. The key is also a member, so its length selects the encoding. */
   private static byte[] sortedSet(String key) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (String command :

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Random PF commands answered by Millrace and by a real Redis: replies, bytes kept, effects. */
+/** Runs random PF commands on Millrace and a real Redis, comparing replies, values and effects. */
 @Tag("server")
 class HyperLogLogBesideRedisTest {
   private static final int COMMANDS = Integer.getInteger("millrace.differential", 1_500);

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Random commands on estimates of cardinality, damaged ones among them; the bytes of every value
- * are compared as soon as it changed.
+ * Random HyperLogLog commands, including on corrupt values. Each value's bytes are compared after
+ * every change.
  *
  * <p>Owned by: the test's thread.
  */
@@ -26,7 +26,7 @@ final class HyperLogLogMix {
     this.clients = clients;
   }
 
-  /** Runs so many commands. */
+  /** Runs the given number of random commands. */
   void run(int commands) {
     for (int i = 0; i < commands; i++) {
       int client = random.nextInt(clients);
@@ -69,7 +69,7 @@ final class HyperLogLogMix {
 
   private void add(int client, Object key) {
     List<Object> command = new ArrayList<>(List.of("PFADD", key));
-    // Now and then a very large step, which makes a value dense at once.
+    // Occasionally add enough elements to convert the value to dense in one command.
     int count = make.chance(30) ? make.below(2_000) : make.below(12);
     for (int i = 0; i < count; i++) {
       command.add(make.chance(20) ? make.value() : "element:" + make.below(20_000));
@@ -92,7 +92,7 @@ final class HyperLogLogMix {
       case 3 -> damage(client, key);
       case 4 -> both.same(client, "SETRANGE", key, make.below(30), noHalfRun(bytes(1)));
       default -> {
-        // What one server kept is what the other goes on with, cut short at times.
+        // Copy Redis's raw value to a key on both servers, sometimes truncated.
         String value = both.theirReply(client, "GET", key);
         if (value.startsWith("$") && !value.startsWith("$-1")) {
           int from = value.indexOf("\r\n") + 2;
@@ -106,7 +106,7 @@ final class HyperLogLogMix {
     }
   }
 
-  /** A header, right or nearly so, and runs that may not cover all registers. */
+  /** Sets a value with a valid or nearly valid header and random sparse runs. */
   private void damage(int client, Object key) {
     byte[] value = bytes(make.below(60));
     byte[] header = "HYLL\1\0\0\0\0\0\0\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
@@ -117,7 +117,9 @@ final class HyperLogLogMix {
     both.same(client, "SET", key, noHalfRun(value));
   }
 
-  /** A run of two bytes without its second is damage to Millrace; Redis reads the string's end. */
+  /**
+   * Avoids a truncated two-byte opcode, which Millrace rejects as corrupt while Redis over-reads.
+   */
   private static byte[] noHalfRun(byte[] value) {
     int last = value.length - 1;
     if (last >= 0 && (value[last] & 0xc0) == 0x40) {

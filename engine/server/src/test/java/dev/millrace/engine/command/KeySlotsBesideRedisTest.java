@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The slots that a stock Redis gives keys. */
+/** Compares hash slots with CLUSTER KEYSLOT of a stock Redis. */
 @Tag("server")
 class KeySlotsBesideRedisTest {
   private static final int KEY_BYTES_MAX = 60;

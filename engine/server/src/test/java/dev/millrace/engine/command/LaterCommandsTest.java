@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Commands and options after Redis 7.0, without a later server. Expected replies were recorded from
- * Redis 8.8.0 and Valkey 9.1.0.
+ * Tests commands and options added after Redis 7.0, without needing a newer server. Expected
+ * replies were recorded from Redis 8.8.0 and Valkey 9.1.0.
  */
 class LaterCommandsTest {
   private final CommandRunner runner = new CommandRunner(RedisVersion.DEFAULT, 1);
@@ -30,7 +30,7 @@ class LaterCommandsTest {
     return wire.replaceAll("\\$\\d+\r\n", "").replace("\r\n", " ").strip();
   }
 
-  /** Runs lines of {@code command | reply | effects}; the parts that a line has are checked. */
+  /** Runs and checks lines of {@code command | reply | effects}; the effects column is optional. */
   private void check(String script) {
     for (String line : script.lines().toList()) {
       String[] parts = line.split("\\|", -1);

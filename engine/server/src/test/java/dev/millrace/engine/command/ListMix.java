@@ -5,8 +5,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A random mixture of all commands of lists, on lists of every size, on Millrace's handlers and a
- * real Redis side by side.
+ * Runs random list commands, on lists of all sizes, on both Millrace's handlers and a real Redis.
  *
  * <p>Owned by: the test's thread.
  */
@@ -24,13 +23,13 @@ final class ListMix {
     this.clients = clients;
   }
 
-  /** Runs so many commands. */
+  /** Runs the given number of random commands. */
   void run(int commands) {
     for (int i = 0; i < commands; i++) {
       int client = make.below(clients);
       if (i % 500 == 0) {
         both.same(client, "SET", "string", "value");
-        // Phases of lists in small and in large nodes.
+        // Cycle through small and large quicklist node sizes.
         String[] limits = {"-2", "-1", "3", "1", "-5", "64", "0", "-4"};
         String limit = limits[i / 500 % limits.length];
         both.theirReply(client, "CONFIG", "SET", "list-max-listpack-size", limit);
@@ -163,7 +162,7 @@ final class ListMix {
     return make.chance(8) ? make.real() : "1";
   }
 
-  /** What could wait is said inside a transaction, where it answers at once. */
+  /** Runs a blocking command inside MULTI, where it returns immediately. */
   private void waiting(int client) {
     switch (make.below(3)) {
       case 0 ->

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random commands of lists answered by Millrace's handlers and a real Redis, replies compared. */
+/** Runs random list commands on Millrace's handlers and a real Redis, and compares the replies. */
 @Tag("server")
 class ListsBesideRedisTest {
   private static final int COMMANDS = Integer.getInteger("millrace.differential", 4_000);
@@ -53,7 +53,7 @@ class ListsBesideRedisTest {
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {
       new ListMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS / 2);
       new SortMix(both, new SplittableRandom(seed)).run(COMMANDS / 8);
-      // Words that commands are named by may differ in case.
+      // Command names may differ in case.
       List<List<String>> ours = lower(both.runner().takeStreamArguments());
       List<List<String>> theirs = lower(StreamBesideRedisTest.appendOnlyFile(redis));
       for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Why a command waits, and when its client goes on. */
+/** Tests the reasons for pausing a command, and when paused clients resume. */
 class PausesTest {
   private static final Command GET = command("get", CommandFlag.READONLY);
   private static final Command SET = command("set", CommandFlag.WRITE);

@@ -6,7 +6,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A long stream drops its deleted entries, which Redis keeps, and no command can tell. */
+/** Unlike Redis, Millrace purges a long stream's tombstones. This must be invisible to commands. */
 @Tag("server")
 class PurgedStreamBesideRedisTest {
   private static final int ENTRIES = 7_000;

@@ -8,9 +8,9 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 
 /**
- * Makes commands that mean something about as often as not: few keys, so that they meet; options in
- * any order, twice, or beside each other's; numbers at the edges; bytes that are no text; wrong
- * numbers of arguments. The same seed makes the same commands, but for moments in time.
+ * Generates commands of which about half are valid: few keys, so that commands collide; shuffled,
+ * repeated or conflicting options; boundary numbers; binary values; wrong arities. The output
+ * depends only on the seed, apart from timestamps.
  */
 final class RandomCommands {
   private static final String[] NUMBERS = {
@@ -94,7 +94,7 @@ final class RandomCommands {
   private final RandomGenerator random;
   private final String[] keys;
 
-  /** Moments and times to live come from here, each another, so that comparisons are not close. */
+  /** A counter that spaces out the generated TTLs, so that clock skew cannot affect comparisons. */
   private int times;
 
   RandomCommands(RandomGenerator random, String... keys) {
@@ -151,18 +151,18 @@ final class RandomCommands {
     return random.nextInt(bound);
   }
 
-  /** Seconds to live, far enough from any other that was made. */
+  /** A TTL in seconds, well separated from the other generated TTLs. */
   long secondsToLive() {
     return 10_000 + 1_000L * (times++ % 500) * (1 + random.nextInt(3));
   }
 
-  /** An expiry option and its number, now and then a bad one. */
+  /** An expiry option and its argument, which is occasionally invalid. */
   List<Object> expiry(String... kinds) {
     String kind = anyOf(kinds);
     String number;
     if (chance(6)) {
       number = integer();
-      // A moment soon would pass on one server before the other.
+      // A short TTL would expire on one server before the other.
       if (number.matches("-?\\d{1,15}") && !number.startsWith("-") && !number.equals("0")) {
         number = "-" + number;
       }
@@ -182,7 +182,7 @@ final class RandomCommands {
     };
   }
 
-  /** A command with options in any order, perhaps cut short or lengthened. */
+  /** Builds a command with shuffled options, occasionally adding or dropping an argument. */
   Object[] command(List<Object> fixed, List<List<Object>> options) {
     List<List<Object>> shuffled = new ArrayList<>(options);
     Collections.shuffle(shuffled, Random.from(random));

@@ -6,13 +6,15 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A random mixture of all commands of sets, on sets of numbers and of texts, on Millrace's handlers
- * and a real Redis side by side. The bound of intsets changes on the way.
+ * Runs random set commands, on integer and string sets, on both Millrace's handlers and a real
+ * Redis. The intset limit changes during the run.
  *
  * <p>Owned by: the test's thread.
  */
 final class SetMix {
-  /** Sets, two of numbers, one large, one key that is always a string, one that is often absent. */
+  /**
+   * Set keys (two numeric, one large), a key that is always a string, and one that is often absent.
+   */
   static final List<String> KEYS =
       List.of("a", "b", "numbers", "more", "large", "\0bin\t", "string", "rare");
 
@@ -24,7 +26,7 @@ final class SetMix {
   private final boolean draws;
 
   /**
-   * @param draws whether members are drawn at random, which each server does in its own way
+   * @param draws whether to include SPOP, which removes different members on each server
    */
   SetMix(SideBySide both, RandomGenerator random, int clients, boolean draws) {
     this.draws = draws;
@@ -33,7 +35,7 @@ final class SetMix {
     this.clients = clients;
   }
 
-  /** Runs so many commands. */
+  /** Runs the given number of random commands. */
   void run(int commands) {
     for (int i = 0; i < commands; i++) {
       int client = make.below(clients);
@@ -84,7 +86,7 @@ final class SetMix {
     };
   }
 
-  /** A member such as the set has: mostly a number for the sets of numbers. */
+  /** A member that suits the key: usually an integer for the numeric sets. */
   private Object member(Object key) {
     boolean numbers = key.equals("numbers") || key.equals("more");
     if (numbers ? !make.chance(40) : make.chance(3)) {
@@ -109,7 +111,7 @@ final class SetMix {
     both.same(client, command.toArray());
   }
 
-  /** A command that shows a whole set: numbers of an intset in the same order. */
+  /** Compares a reply that lists a whole set. Order matters only for the intset encoding. */
   private void whole(int client, Object... command) {
     if (both.ourReply(client, "OBJECT", "ENCODING", command[1]).contains("intset")) {
       both.same(client, command);
@@ -165,7 +167,8 @@ final class SetMix {
       options.add(List.of(make.anyOf("MATCH"), make.anyOf("*", "m?", "[0-5]*", "**", "-*", "1?")));
     }
     String count = make.chance(4) ? make.integer() : "100000";
-    // A small count stops each server at another member, so only the errors can be compared.
+    // With a small COUNT the servers stop at different members, so use only large or invalid
+    // counts.
     options.add(List.of(make.anyOf("COUNT"), count.matches("[1-9]\\d{0,3}") ? "20000" : count));
     Object cursor = make.chance(10) ? make.anyOf("abc", "-0", "", "1.5", "+0") : "0";
     List<Object> command = new ArrayList<>(List.of(make.anyOf("SSCAN"), key, cursor));
@@ -183,7 +186,7 @@ final class SetMix {
       both.sameShape(client, "SRANDMEMBER", key);
       return;
     }
-    // Each takes its own, and both get all back.
+    // The servers pop different members, so restore the set on both afterwards.
     String before = both.ourReply(client, "SMEMBERS", key);
     Object[] command =
         make.chance(2)
@@ -239,7 +242,7 @@ final class SetMix {
     }
   }
 
-  /** Compares all that is there. */
+  /** Compares the type, encoding and contents of all keys. */
   void compareDatasets() {
     both.sameInAnyOrder(0, "KEYS", "*");
     for (String key : KEYS) {

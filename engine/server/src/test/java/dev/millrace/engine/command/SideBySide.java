@@ -12,13 +12,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The same commands to Millrace's handlers and to a real Redis, with replies compared byte by byte.
- * Both have as many clients as are asked for, odd ones speaking RESP3.
+ * Sends the same commands to Millrace's handlers and to a real Redis, and compares the replies byte
+ * by byte. Odd-numbered clients use RESP3.
  *
  * <p>Owned by: the test's thread.
  */
 public final class SideBySide implements AutoCloseable {
-  /** How far apart two times may be that the two servers took from their own clocks. */
+  /** The allowed difference between times that the two servers read from their clocks. */
   private static final long CLOCK_MILLIS = 5_000;
 
   private static final int HISTORY = 40;
@@ -31,20 +31,20 @@ public final class SideBySide implements AutoCloseable {
   private final String label;
 
   /**
-   * Starts a Redis of its own.
+   * Starts a Redis with default settings.
    *
-   * @param label what a failure says first: the seed
+   * @param label the prefix of failure messages, typically the seed
    */
   public SideBySide(String label, long seed, int clients) {
     this(RealRedis.start(), label, seed, clients);
   }
 
-  /** Takes a Redis that was started with other settings. */
+  /** Uses a Redis that the caller has started. */
   public SideBySide(RealRedis redis, String label, long seed, int clients) {
     this(redis, new CommandRunner(seed), label, clients);
   }
 
-  /** Takes both as they are; they are closed with this. */
+  /** Takes ownership of the given Redis and runner. */
   public SideBySide(RealRedis redis, CommandRunner runner, String label, int clients) {
     this.redis = redis;
     this.runner = runner;
@@ -66,14 +66,14 @@ public final class SideBySide implements AutoCloseable {
     return redis;
   }
 
-  /** Selects a database for a client of both. */
+  /** Selects the client's database on both servers. */
   public void select(int client, int database) {
     theirs.get(client).call("SELECT", database);
     ours.get(client).select(database);
     note(client, "SELECT", database);
   }
 
-  /** Makes a key hold a list on both. */
+  /** Replaces the key with a list on both servers. */
   public void putList(int client, int database, String key) {
     theirs.get(client).call("DEL", key);
     theirs.get(client).call("LPUSH", key, "x");
@@ -82,12 +82,12 @@ public final class SideBySide implements AutoCloseable {
     note(client, "LPUSH", key);
   }
 
-  /** Runs a command on both, whose replies must be the same to the byte. */
+  /** Runs a command on both servers and asserts byte-identical replies. */
   public void same(int client, Object... command) {
     assertSame(command, ourReply(client, command), theirReply(client, command));
   }
 
-  /** The same, for replies that name times: numbers may differ by what two clocks do. */
+  /** Like {@link #same}, but integer replies may differ by clock skew. */
   public void sameButForTime(int client, Object... command) {
     String our = ourReply(client, command);
     String their = theirReply(client, command);
@@ -101,18 +101,18 @@ public final class SideBySide implements AutoCloseable {
     }
   }
 
-  /** Runs a command on both, whose replies must be the same once both went through a function. */
+  /** Like {@link #same}, but first normalizes both replies with the function. */
   public void sameAfter(UnaryOperator<String> function, int client, Object... command) {
     String our = ourReply(client, command);
     assertSame(command, function.apply(our), function.apply(theirReply(client, command)));
   }
 
-  /** The same, for arrays whose order is each server's own. */
+  /** Like {@link #same}, but ignores the order of elements. */
   public void sameInAnyOrder(int client, Object... command) {
     assertSame(command, sorted(ourReply(client, command)), sorted(theirReply(client, command)));
   }
 
-  /** The same, for elements drawn at random: as many, in the same kind of reply. */
+  /** For random replies: compares only the reply type and the number of elements. */
   public void sameShape(int client, Object... command) {
     String our = ourReply(client, command);
     String their = theirReply(client, command);
@@ -123,7 +123,7 @@ public final class SideBySide implements AutoCloseable {
     }
   }
 
-  /** Runs a command here and another there, whose replies must be the same. */
+  /** Runs a different command on each server and asserts identical replies. */
   public void sameReplies(int client, Object[] ours, Object[] theirs) {
     assertSame(ours, ourReply(client, ours), theirReply(client, theirs));
   }
@@ -151,14 +151,14 @@ public final class SideBySide implements AutoCloseable {
         + bulks(reply).size();
   }
 
-  /** The reply of Millrace, as bytes. */
+  /** Runs a command on Millrace and returns the raw reply. */
   public String ourReply(int client, Object... command) {
     note(client, command);
     runner.setMillis(System.currentTimeMillis());
     return ours.get(client).wire(command);
   }
 
-  /** The reply of Redis, as bytes. */
+  /** Runs a command on Redis and returns the raw reply. */
   public String theirReply(int client, Object... command) {
     return theirs.get(client).wire(command);
   }

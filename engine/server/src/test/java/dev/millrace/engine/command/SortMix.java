@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A random mixture of SORT and SORT_RO over lists and sets of numbers and of texts, with weights in
- * strings and hashes, on Millrace's handlers and a real Redis side by side.
+ * Runs random SORT and SORT_RO commands over lists and sets, with weights in strings and hashes, on
+ * both Millrace's handlers and a real Redis.
  *
- * <p>Left out is what Redis leaves open: the order in which a set comes unsorted, and the order of
- * equal weights when a LIMIT makes it sort another way. Numbers beyond a double are left out too:
- * after one, Redis takes every text for such a number until some call resets C's errno.
+ * <p>Excludes behavior that Redis leaves unspecified: the order of an unsorted set, and the order
+ * of equal weights when LIMIT changes the sort algorithm. Also excludes numbers that overflow a
+ * double: after one, Redis reports every number as out of range until some call resets errno.
  *
  * <p>Owned by: the test's thread.
  */
@@ -45,7 +45,7 @@ final class SortMix {
     this.make = new RandomCommands(random, "list", "set", "zset", "texts", "target", "string");
   }
 
-  /** Runs so many commands. */
+  /** Runs the given number of random commands. */
   void run(int commands) {
     for (int i = 0; i < commands; i++) {
       if (i % 200 == 0) {
@@ -144,7 +144,7 @@ final class SortMix {
     both.same(client, lowerKeys(command));
   }
 
-  /** Patterns and keys come in both cases from the mixer, and name other keys then. */
+  /** The generator randomizes case, which would make patterns and keys refer to other keys. */
   private static Object[] lowerKeys(Object[] command) {
     Object[] lower = command.clone();
     for (int i = 1; i < lower.length; i++) {

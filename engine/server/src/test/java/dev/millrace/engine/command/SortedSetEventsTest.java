@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What keyspace notifications and WATCH tell of sorted sets and geo, beside redis-server. */
+/** Compares keyspace notifications and WATCH for sorted sets and geo with redis-server. */
 @Timeout(120)
 @Tag("server")
 class SortedSetEventsTest {

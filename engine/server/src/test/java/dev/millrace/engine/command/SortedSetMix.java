@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Random commands on sorted sets, all of them with all of their options, in few keys so that they
- * meet, with sets and strings among those.
+ * Random sorted set commands with all their options. They use few keys, so that commands collide,
+ * including a set key and a string key.
  *
  * <p>Owned by: the test's thread.
  */
@@ -64,14 +64,14 @@ final class SortedSetMix {
     this.make = make;
   }
 
-  /** Makes the keys that are no sorted sets. */
+  /** Creates the set key and the string key. */
   void prepare(int client) {
     both.same(client, "DEL", "set", "text");
     both.same(client, "SADD", "set", "a", "b", "c", "m1", "m2", "m3", "5", "7");
     both.same(client, "SET", "text", "hello");
   }
 
-  /** One random command of a client. */
+  /** Runs one random command on the given client. */
   void one(int client) {
     switch (make.below(22)) {
       case 0, 1, 2, 3, 4 -> add(client);
@@ -92,7 +92,7 @@ final class SortedSetMix {
   }
 
   private String key() {
-    // All members of one have the same score, so that ranges of members mean something.
+    // All members of the key "same" have equal scores, so that lex ranges are well defined.
     return KEYS.get(make.below(make.chance(6) ? KEYS.size() : 5));
   }
 
@@ -182,7 +182,7 @@ final class SortedSetMix {
     };
   }
 
-  /** Ranges of members make sense where all scores are the same, and must be parsed anywhere. */
+  /** Lex ranges need equal scores. Missing and wrong-type keys only exercise parsing and errors. */
   private String lexKey() {
     return make.chance(20) ? make.anyOf("missing", "text").toLowerCase(Locale.ROOT) : "same";
   }
@@ -322,7 +322,7 @@ final class SortedSetMix {
                 List.of("ZMPOP", number, other(), other(), make.anyOf("MIN", "MAX")), options));
       }
       case 2 -> {
-        // A key that is there ends it at once; so nobody waits.
+        // Make sure that one key exists, so that the command does not block.
         both.same(client, "ZADD", "same", "0", "m1");
         both.same(client, make.anyOf("BZPOPMIN", "BZPOPMAX"), other(), "same", timeout());
       }
@@ -408,7 +408,7 @@ final class SortedSetMix {
   private void sample(int client) {
     switch (make.below(4)) {
       case 0 -> {
-        // What is drawn is each server's own; all of them are the same.
+        // The servers sample differently, so request all members.
         List<List<Object>> options =
             make.chance(2) ? List.of(List.of(make.anyOf("WITHSCORES"))) : List.of();
         Object count = make.chance(3) ? make.anyOf("a", "1.5", "-9223372036854775808") : "100000";
@@ -469,7 +469,7 @@ final class SortedSetMix {
     return bulk.substring(start, bulk.length() - 2).getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** Everything in every key. */
+  /** Compares the type, encoding and contents of all keys. */
   void compare(int client) {
     for (String key : KEYS) {
       both.same(client, "TYPE", key);

@@ -15,9 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random commands on sorted sets answered by Millrace's handlers and by a real Redis, replies
- * compared; with bounds so low that sets become large, and with the usual ones. {@code
- * -Dmillrace.differential=N} runs that many commands per seed.
+ * Runs random sorted set commands on Millrace's handlers and a real Redis and compares the replies,
+ * with both default and very low listpack limits. {@code -Dmillrace.differential=N} sets the number
+ * of commands per seed.
  */
 @Tag("server")
 class SortedSetsBesideRedisTest {

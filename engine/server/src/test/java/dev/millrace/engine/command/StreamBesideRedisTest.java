@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What commands send to the replication stream, beside the append-only file of a real Redis. */
+/** Compares the propagated commands with the AOF of a real Redis. */
 @Tag("server")
 class StreamBesideRedisTest {
   private static final int COMMANDS = 2_000;
   private static final int CLIENTS = 3;
   private static final long CLOCK_MILLIS = 5_000;
 
-  /** Numbers above are moments in milliseconds, which the two clocks may tell apart. */
+  /** Larger numbers are treated as millisecond timestamps, which may differ by clock skew. */
   private static final long MOMENT_MIN = 1_000_000_000_000L;
 
   @ParameterizedTest
@@ -60,7 +60,7 @@ class StreamBesideRedisTest {
     for (int i = 0; i < ours.size(); i++) {
       String our = ours.get(i);
       String their = theirs.get(i);
-      // Redis writes words it knows in its own case, where Millrace passes a command on as it came.
+      // Redis normalizes the case of some keywords; Millrace propagates them as received.
       boolean word = i == 1 || their.equals("PXAT");
       boolean same = our.equals(their) || (word && our.equalsIgnoreCase(their));
       if (!same && !isSameMoment(our, their) && !(restore && i == 4)) {
@@ -77,9 +77,9 @@ class StreamBesideRedisTest {
         && Math.abs(Long.parseLong(our) - Long.parseLong(their)) < CLOCK_MILLIS;
   }
 
-  /** The commands of the file with the database each is meant for in front, SELECT left out. */
+  /** The commands in Redis's AOF, each prefixed with its database. SELECT and LPUSH are omitted. */
   static List<List<String>> appendOnlyFile(RealRedis redis) throws IOException {
-    // While it forces the file it keeps what it has to write for up to two seconds.
+    // Redis may postpone AOF writes for up to two seconds during an fsync.
     await().until(() -> redis.client().text("INFO", "persistence").contains("aof_buffer_length:0"));
     Path file = redis.directory().resolve("appendonlydir").resolve("appendonly.aof.1.incr.aof");
     byte[] bytes = Files.readAllBytes(file);
@@ -118,12 +118,12 @@ class StreamBesideRedisTest {
       replica.keyspace().expiryMode(ExpiryMode.IGNORE);
       for (int i = 0; i < 3_000; i++) {
         master.client().select(random.nextInt(3)).send(CommandRunner.encode(write(make)));
-        // Time passes, so that some keys expire, on the master only until it says so.
+        // Advance time so that keys expire on the master; the replica waits for the DEL.
         master.advanceMillis(random.nextInt(200));
         replica.setMillis(master.nowMillis() + 50);
         for (List<String> effect : master.takeStreamArguments()) {
           if (effect.size() == 2 && effect.get(1).matches("MULTI|EXEC")) {
-            continue; // the frame of a unit: SELECT would be queued inside it
+            continue; // skip MULTI and EXEC, because SELECT would be queued between them
           }
           replica.client().select(Integer.parseInt(effect.getFirst()));
           String reply = replica.client().wire(effect.subList(1, effect.size()).toArray());
@@ -164,7 +164,7 @@ class StreamBesideRedisTest {
     };
   }
 
-  /** All keys with their values and expiry, those a master would have deleted by now left out. */
+  /** All keys with their values and expiry times, except those expired or about to expire. */
   private static List<String> contents(CommandRunner runner, int database) {
     runner.client().select(database);
     List<String> all = new ArrayList<>();

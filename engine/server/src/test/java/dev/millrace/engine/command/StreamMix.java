@@ -8,17 +8,16 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
 /**
- * A random mixture of commands on streams, several clients taking turns, run on Millrace's handlers
- * and a real Redis side by side. Times that each server takes from its own clock are left out of
- * the comparison, and no ID is made from a clock: {@code *} is used where the last ID lies in the
- * future.
+ * Runs random stream commands from several clients on both Millrace's handlers and a real Redis.
+ * Timestamps are masked in the comparison. No ID depends on a clock: {@code *} is used only on a
+ * stream whose last ID is in the future.
  *
  * <p>Owned by: the test's thread.
  */
 final class StreamMix {
   static final List<String> KEYS = List.of("a", "b", "c", "future", "text");
 
-  /** A moment in the year 2286, behind every clock. */
+  /** A timestamp in the year 2286, later than any real clock. */
   private static final String FUTURE = "9999999999999";
 
   private static final String[] IDS = {
@@ -125,7 +124,7 @@ final class StreamMix {
     return "consumer" + (make.chance(6) ? make.below(20) : make.below(3));
   }
 
-  /** An ID that is there as likely as not. */
+  /** An ID that exists about half of the time. */
   private String id() {
     if (make.chance(25)) {
       return IDS[make.below(IDS.length)];
@@ -335,7 +334,7 @@ final class StreamMix {
 
   private String minIdle() {
     String odd = make.integer();
-    // Who has been idle for a few milliseconds is a matter of when each server looks.
+    // Avoid short idle times, whose results depend on timing.
     boolean isShort = odd.matches("[1-9][0-9]{0,5}");
     return make.chance(15) && !isShort ? odd : make.anyOf("0", "0", "-1", "1000000000");
   }
@@ -369,7 +368,7 @@ final class StreamMix {
     Object[] whole = make.command(command, options);
     for (Object argument : whole) {
       if (argument.toString().matches("[0-9]{9,}") && !argument.equals(whole[4])) {
-        return; // how many are too many is a matter of the machine's memory
+        return; // the limit for huge counts depends on the machine's memory
       }
     }
     both.same(client, whole);
@@ -414,7 +413,7 @@ final class StreamMix {
     }
   }
 
-  /** Adds entries below the ID of one that was deleted, which stays in its node. */
+  /** Adds entries with IDs below that of a deleted entry whose tombstone is still in its node. */
   private void lastIdSetBack(int client) {
     String key = key();
     millis += 10;

@@ -12,7 +12,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random commands on streams answered by Millrace and by a real Redis: replies, data, effects. */
+/**
+ * Runs random stream commands on Millrace and a real Redis, comparing replies, data and effects.
+ */
 @Tag("server")
 class StreamsBesideRedisTest {
   private static final int COMMANDS = Integer.getInteger("millrace.differential", 4_000);
@@ -54,8 +56,8 @@ class StreamsBesideRedisTest {
   }
 
   /**
-   * What a replica makes of the effects is what the master has, but for what reading again does
-   * (when and how often an entry was delivered), which Redis does not propagate.
+   * Checks that applying the effects reproduces the master's streams. Delivery times and counts are
+   * ignored, because Redis does not propagate re-reads of pending entries.
    */
   private static void compareReplica(long seed, CommandRunner master, List<List<String>> effects) {
     try (CommandRunner replica = new CommandRunner(seed)) {
@@ -90,9 +92,7 @@ class StreamsBesideRedisTest {
         .replaceAll(":[T0-9]+\r\n:\\d+\r\n", ":T\r\n:N\r\n");
   }
 
-  /**
-   * What groups have read and have still to read: a count that has wrapped is not told to replicas.
-   */
+  /** Masks entries-read and lag, because an overflowed counter is not propagated to replicas. */
   private static String withoutCounts(String info) {
     return info.replaceAll("(entries-read\r\n)\\S+(\r\n\\$3\r\nlag\r\n)\\S+", "$1?$2?");
   }
@@ -111,8 +111,8 @@ class StreamsBesideRedisTest {
   }
 
   /**
-   * Without what Millrace adds to the effects of reading in a group, where Redis 7.0 leaves its
-   * replicas behind: the count of entries read, and consumers that got nothing.
+   * Drops the extra XREADGROUP effects that Millrace propagates and Redis 7.0 does not: the
+   * entries-read counter, and the creation of consumers that received nothing.
    */
   private static List<List<String>> claimsAlone(List<List<String>> effects) {
     return effects.stream()

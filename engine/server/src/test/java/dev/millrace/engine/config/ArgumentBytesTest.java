@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class ArgumentBytesTest {
   private static final String TYPED = "--requirepass\0p\u00e4ss\0--save\0\0";
 
-  /** What {@code main} gets where the locale has no letters but those of ASCII. */
+  /** The arguments as {@code main} receives them in an ASCII-only locale. */
   private static final List<String> MANGLED =
       List.of("--requirepass", "p\ufffd\ufffdss", "--save", "");
 

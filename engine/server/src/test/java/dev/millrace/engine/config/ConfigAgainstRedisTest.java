@@ -170,7 +170,8 @@ class ConfigAgainstRedisTest {
               "9223372036854775808",
               "-9223372036854775808",
               "007");
-      // What a real server does with these reaches outside of it, or is not the value's matter.
+      // Skip directives that have external side effects, or whose result depends on more than the
+      // value.
       Set<String> skipped =
           Set.of(
               "bind",
@@ -300,12 +301,12 @@ class ConfigAgainstRedisTest {
     int theirEnd = theirs.indexOf(signature);
     int ourEnd = ours.indexOf(signature);
     assertThat(settled(ours.subList(0, ourEnd))).isEqualTo(settled(theirs.subList(0, theirEnd)));
-    // Redis appends in the order of a hash table, and the one user of its ACL.
+    // Redis appends directives in hash table order, and adds a line for its default ACL user.
     assertThat(settled(ours.subList(ourEnd, ours.size())))
         .containsExactlyInAnyOrderElementsOf(settled(theirs.subList(theirEnd, theirs.size())));
   }
 
-  /** Without what differs by design: the ACL's one user, and appendonly's default. */
+  /** Removes the lines that differ by design: the default ACL user and appendonly. */
   private static List<String> settled(List<String> lines) {
     return lines.stream()
         .filter(line -> !line.startsWith("user ") && !line.startsWith("appendonly "))
@@ -402,7 +403,7 @@ class ConfigAgainstRedisTest {
         new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
     try {
       process.outputWriter(StandardCharsets.ISO_8859_1).append(content).close();
-      // One that started after all took the content for good.
+      // If Redis does not exit, it accepted the configuration as valid.
       assertThat(process.waitFor(10, TimeUnit.SECONDS)).as("%s %s", arguments, content).isTrue();
       String theirs =
           new String(process.getErrorStream().readAllBytes(), StandardCharsets.ISO_8859_1);

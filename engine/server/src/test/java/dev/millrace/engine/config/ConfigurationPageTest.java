@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/configuration.md} beside what is declared. */
+/** Checks {@code docs/configuration.md} against the declared directives. */
 class ConfigurationPageTest {
   private static final Path PAGE = Path.of("..", "..", "docs", "configuration.md");
   private static final Pattern ROW =

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files that were written for other versions of Redis, or for Valkey. */
+/** Tests configuration files written for other Redis versions or for Valkey. */
 class OtherVersionsTest {
   private final Config config = new Config();
   private final ConfigLoader loader = new ConfigLoader(config, "Millrace");

@@ -14,7 +14,7 @@ public final class DatasetFixture implements AutoCloseable {
   public final Dataset dataset = new Dataset(Environment.SYSTEM, config, clients);
   private final Region name = new Region(Long.BYTES);
 
-  /** Sets keys 0 to {@code count}, which expire at a time, or never. */
+  /** Sets {@code count} keys, numbered from 0, with the given expiry time. */
   public void fill(int count, long expireAtMillis) {
     for (int key = 0; key < count; key++) {
       Memory.putLong(name.address(), key);
@@ -23,7 +23,7 @@ public final class DatasetFixture implements AutoCloseable {
     }
   }
 
-  /** The same for ever. */
+  /** Sets {@code count} keys without expiry. */
   public void fill(int count) {
     fill(count, Database.NO_EXPIRY);
   }

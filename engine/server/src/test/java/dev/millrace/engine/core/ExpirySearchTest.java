@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When expired keys go that nobody asks for. */
+/** Tests when active expiry runs. */
 class ExpirySearchTest {
   private static final int KEYS = 20;
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.core.ReplicaCondition.Origin;
 import org.junit.jupiter.api.Test;
 
-/** What may be done with a replica's dataset after each thing that can happen to it. */
+/** Tests in which states a replica's dataset may be served, saved or promoted. */
 class ReplicaConditionTest {
   private final Loading loading = new Loading();
   private final ReplicaCondition condition =

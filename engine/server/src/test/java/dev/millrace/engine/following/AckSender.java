@@ -12,13 +12,13 @@ public final class AckSender {
     progress.asked();
   }
 
-  /** The end of a round of the executor; returns whether an ACK is due now. */
+  /** Ends an executor round, and returns whether an ACK is due. */
   public boolean advance(long applied, long durable) {
     boolean wasAsked = progress.applied(applied);
     return progress.durable(durable) || wasAsked;
   }
 
-  /** The command that is sent. */
+  /** The ACK command that would be sent. */
   public List<String> ack() {
     return List.of(progress.ack());
   }

@@ -8,7 +8,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What of a stream is due: 100 bytes of it have come by each second, up to offset 1000. */
+/**
+ * Tests up to which offset a delayed replica may apply. 100 bytes arrive per second, up to 1000.
+ */
 class ApplyScheduleTest {
   private static final long START = 1_700_000_000_000L;
   private static final long END = 1000;

@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where a master's dataset is kept while it waits. */
+/** Tests where a received RDB is stored until it is loaded. */
 class CopyLogTest {
   @TempDir Path directory;
 

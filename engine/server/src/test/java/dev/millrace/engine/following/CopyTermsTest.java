@@ -6,7 +6,7 @@ import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import org.junit.jupiter.api.Test;
 
-/** Whether a master's dataset is loaded beside ours or in its place. */
+/** Tests whether a full sync loads alongside the current dataset (swapdb) or in place. */
 class CopyTermsTest {
   private static final long USED = 1 << 30;
   private static final long UNKNOWN = -1;

@@ -12,9 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * A replica that applies later than it journals, of which only time and the reading are missing.
- */
+/** Tests a delayed replica, with a fake clock and a fake AOF reader. */
 class DelayTest {
   private static final long DELAY_MILLIS = 60_000;
 
@@ -35,7 +33,7 @@ class DelayTest {
   private void pass(long millis) {
     parts.nowMillis += millis;
     while (delay.run(parts.nowMillis)) {
-      // A round of the executor each.
+      // Each iteration is one executor round.
     }
   }
 

@@ -7,7 +7,7 @@ import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.config.ReplicationSettings.PropagationErrorBehavior;
 import org.junit.jupiter.api.Test;
 
-/** Whether a replica goes on after a command of its master has failed. */
+/** Tests propagation-error-behavior: whether a replica exits when a replicated command fails. */
 class FailedPropagationTest {
   private final ReplicationSettings settings = new Config().replication;
   private int ended;

@@ -33,8 +33,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What follows a master, without a server, a thread or a file: the master's stream has the command
- * {@code NOTE word}, and time is what the test says.
+ * The components of a replica, without a server, threads or files. The replication stream uses the
+ * test command {@code NOTE word}, and the test controls the clock.
  */
 final class FollowerParts implements AutoCloseable {
   final Config config = new Config();
@@ -58,10 +58,10 @@ final class FollowerParts implements AutoCloseable {
   final ReplicaPosition position;
   final MasterStreamQueue queue;
 
-  /** The words that were applied, in order. */
+  /** The arguments of the applied NOTE commands, in order. */
   final List<String> applied = new ArrayList<>();
 
-  /** What reads our log again for the delay that began last. */
+  /** The AOF reader of the most recently started delayed apply. */
   LogReread reread;
 
   long nowMillis = CommandRunner.START_MILLIS;
@@ -116,7 +116,7 @@ final class FollowerParts implements AutoCloseable {
     queue = new MasterStreamQueue(link, applier, delay, position, stream, clients, () -> false);
   }
 
-  /** A link that is never started, and so asks nobody for anything. */
+  /** A link that is never started, and therefore never calls its collaborators. */
   static MasterLink newLink() {
     return new MasterLink(
         new ReplicaOf("nowhere", 1),
@@ -138,7 +138,7 @@ final class FollowerParts implements AutoCloseable {
             }));
   }
 
-  /** Commands as a master sends them, each of words with spaces between. */
+  /** Encodes space-separated commands as RESP. */
   static byte[] bytes(String... commands) {
     ByteBuffer all = ByteBuffer.allocate(4096);
     for (String command : commands) {
@@ -149,7 +149,7 @@ final class FollowerParts implements AutoCloseable {
     return bytes;
   }
 
-  /** Journals commands of the master that are to be applied later, and reads them again at once. */
+  /** Journals replicated commands for delayed apply, and feeds them straight to the AOF reader. */
   void journal(String... sent) throws IOException {
     byte[] bytes = bytes(sent);
     delay.journal(bytes, bytes.length);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A master's dataset takes the place of ours. The test is the executor. */
+/** Tests replacing a replica's dataset in a full sync. The test thread acts as the executor. */
 @Timeout(30)
 class FullSyncTest extends TakeoverFixture {
   private static final ReplicationId MASTERS = ReplicationId.random(new SplittableRandom(2));
@@ -47,7 +47,7 @@ class FullSyncTest extends TakeoverFixture {
                 parts.store.log(), () -> directory, new BackgroundThread(executor::submit)));
   }
 
-  /** Receives a dataset of no keys on a thread of its own, as a link does. */
+  /** Receives an empty RDB on a separate thread, as the master link does. */
   private CompletableFuture<Void> receive() {
     byte[] rdb = parts.storage.bases().ofNoKeys(MASTERS_OFFSET);
     return CompletableFuture.runAsync(() -> {
@@ -145,7 +145,7 @@ class FullSyncTest extends TakeoverFixture {
     assertThat(keeper.isStill(log)).isTrue();
     assertThat(parts.stream.offset()).isEqualTo(here);
     assertThat(history()).isEqualTo(StreamOnDisk.HISTORY);
-    // So that a master begins the log anew, and a replica asks for everything.
+    // Being diverged forces a new AOF on promotion, or another full sync as a replica.
     assertThat(parts.condition.isDiverged()).isTrue();
   }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of the bytes that a master has sent. */
+/** Tests how bytes received from the master are queued and applied. */
 class MasterStreamQueueTest {
   private final FollowerParts parts = new FollowerParts();
   private final MasterStreamQueue queue = parts.queue;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a replica refuses, and any server while its dataset is being loaded. */
+/** Tests which commands are rejected on a replica, and on any server during loading. */
 class RoleGuardTest {
   private static final Command SET = command("set", CommandFlag.WRITE);
   private static final Command GET = command("get", CommandFlag.READONLY);

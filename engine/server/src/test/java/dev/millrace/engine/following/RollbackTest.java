@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A server that is ahead of its master goes back to where they part. The test is the executor. */
+/** Tests rolling a server back to the divergence point. The test thread acts as the executor. */
 @Timeout(60)
 class RollbackTest extends TakeoverFixture {
   private static final ReplicationId SHARED = StreamOnDisk.HISTORY.id();
@@ -39,13 +39,13 @@ class RollbackTest extends TakeoverFixture {
 
   private final RollbackProgress progress = new RollbackProgress(Environment.SYSTEM);
 
-  /** The words of the commands that ran on a dataset beside ours. */
+  /** The arguments of the NOTE commands that were replayed into the rebuilt dataset. */
   private final List<String> remade = new CopyOnWriteArrayList<>();
 
   private long availableBytes = Long.MAX_VALUE;
   private Rejoin rejoin;
 
-  /** Brings the command of the stream there. */
+  /** Registers the NOTE command for the rebuilt dataset. */
   private final class Notes implements ServerPart {
     @Override
     public List<CommandGroup> commandsOn(SharedParts another) {
@@ -87,14 +87,14 @@ class RollbackTest extends TakeoverFixture {
     return new Position(SHARED, parts.stream.offset(), false);
   }
 
-  /** A master that has left our ID at an offset. */
+  /** A master whose history diverges from this server's at the given offset. */
   private static MasterHistory successor(long sharedUpTo) {
     ReplicationHistory past =
         new ReplicationHistory(MASTERS, List.of(new Earlier(SHARED, sharedUpTo)), false);
     return new MasterHistory(past, 0, sharedUpTo + 1000, false);
   }
 
-  /** Meets it on a thread of its own, as a link does. */
+  /** Runs the rejoin on a separate thread, as the master link does. */
   private CompletableFuture<Position> meet(MasterHistory master) {
     return meet(link, master);
   }
@@ -123,7 +123,7 @@ class RollbackTest extends TakeoverFixture {
     hear("two");
     long fork = parts.stream.offset();
     hear("lost");
-    // Not the end of a command: what lies before it is shared as well.
+    // An offset inside a command is rounded down to the previous command boundary.
     CompletableFuture<Position> met = meet(successor(fork + 3));
     finish(met);
     assertThat(met).isCompletedWithValue(new Position(SHARED, fork, false));
@@ -194,7 +194,7 @@ class RollbackTest extends TakeoverFixture {
     hear("one");
     long fork = parts.stream.offset();
     hear("lost");
-    // Each poll of a wait for the journal would count as a look.
+    // Wait for the journal first, because each poll for it would increment the check counter.
     await().until(() -> log.writtenOffset() == parts.stream.offset());
     rejoin = rejoinWith();
     for (int attempt = 0; attempt < 2; attempt++) {

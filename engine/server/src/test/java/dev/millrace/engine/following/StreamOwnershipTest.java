@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Whose the stream is when the role changes, and under which IDs others may continue it. */
+/** Tests role changes: who writes the replication stream, and which IDs stay valid for PSYNC. */
 class StreamOwnershipTest {
   private static final ReplicationId OURS = ReplicationId.random(new SplittableRandom(1));
   private static final ReplicationId MASTERS = ReplicationId.random(new SplittableRandom(2));

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A replica whose dataset, stream and log are to be replaced, without a server: the test is the
- * executor, and a thread of its own the link's.
+ * Fixture for replacing a replica's dataset, stream and AOF without a server. The test thread acts
+ * as the executor, and a second thread as the master link.
  */
 abstract class TakeoverFixture {
   @TempDir Path directory;

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Against the real scheduler. On a machine of one core nothing may ever be bound. */
+/** Uses the real scheduler. On a single-core machine, no thread may ever be pinned. */
 class CoreAffinityTest {
   private final String allCores = ownCores();
   private final boolean hasSeveralCores = !isOneCore(allCores);

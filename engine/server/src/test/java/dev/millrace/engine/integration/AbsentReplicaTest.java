@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a master remembers and reports of replicas that went away. */
+/** Tests how a master tracks and reports disconnected replicas. */
 @Timeout(120)
 @Tag("server")
 class AbsentReplicaTest {
@@ -53,7 +53,9 @@ class AbsentReplicaTest {
     await().until(() -> replica.infoField("replication", "master_link_status").equals("up"));
   }
 
-  /** Resumes at the end of the stream as a replica that announces this address, and hangs up. */
+  /**
+   * Connects as a replica with the given announced address, does a partial resync and disconnects.
+   */
   private static void visit(Peer master, String ip, int port) {
     try (RespClient replica = RespClient.connect(master.port())) {
       replica.text("REPLCONF", "ip-address", ip, "listening-port", port);

@@ -6,10 +6,10 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Where the differential run lets Millrace reply otherwise than Redis, each with its reason. What
- * Redis itself leaves to chance is not here but left out of {@code commands.txt}: ranges by member
- * over sorted sets with several scores, SORT BY nosort of a set, members drawn at random (their
- * number is compared), and OBJECT REFCOUNT, which tells of objects that Redis shares.
+ * Differences from Redis that the differential test accepts, each with its reason. Behavior that
+ * Redis leaves unspecified is omitted from {@code commands.txt} instead: lex ranges over sorted
+ * sets with mixed scores, SORT BY nosort of a set, random members (only their count is compared),
+ * and OBJECT REFCOUNT, which exposes Redis's shared objects.
  */
 final class AcceptedDifferences {
   private static final List<String> MAY_TELL_ENCODINGS = List.of("OBJECT", "EXEC", "EVAL");
@@ -21,7 +21,9 @@ final class AcceptedDifferences {
     return isEncodingOfSortedSet(command, our, their) || isScoreOfNegativeZero(command, our, their);
   }
 
-  /** What comes of that: a skip list keeps a score of -0, which in a listpack becomes 0. */
+  /**
+   * A consequence of differing encodings: a skiplist keeps a score of -0, but a listpack stores 0.
+   */
   private static boolean isScoreOfNegativeZero(List<Object> command, byte[] our, byte[] their) {
     return command.stream().anyMatch(word -> word.toString().startsWith("zset:"))
         && withoutNegativeZero(our).equals(withoutNegativeZero(their));
@@ -35,8 +37,8 @@ final class AcceptedDifferences {
   }
 
   /**
-   * SORT of a small sorted set turns it into a skip list in Redis, for good; reading a value
-   * changes nothing here.
+   * In Redis, SORT permanently converts a small sorted set to a skiplist. In Millrace, reads never
+   * change the encoding.
    */
   private static boolean isEncodingOfSortedSet(List<Object> command, byte[] our, byte[] their) {
     return MAY_TELL_ENCODINGS.contains(command.getFirst().toString().toUpperCase(Locale.ROOT))

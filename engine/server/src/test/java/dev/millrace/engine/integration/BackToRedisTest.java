@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A directory and a configuration that do not name {@code appendonly}, used by both in turn. */
+/** Redis and Millrace take turns on one directory, with {@code appendonly} not configured. */
 @Timeout(120)
 @Tag("server")
 class BackToRedisTest {

@@ -40,7 +40,7 @@ class BadFilesTest {
 
   @TempDir Path directory;
 
-  /** What an operator or a disk does to the AOF. */
+  /** The ways in which an operator or a disk can corrupt the AOF. */
   enum Harm {
     BASE_DELETED,
     BASE_CORRUPTED,
@@ -50,7 +50,7 @@ class BadFilesTest {
     DIRECTORY_MOVED
   }
 
-  /** Has old segments, a base and segments after it, all written. */
+  /** Starts a master with old segments, a base and newer segments, all on disk. */
   private InProcessServer master() {
     InProcessServer master = InProcessServer.start(directory, SMALL);
     Traffic.set(master.port(), "old", 3000, 500, 2_000_000);
@@ -85,7 +85,7 @@ class BadFilesTest {
     try (FileChannel open = FileChannel.open(file, StandardOpenOption.WRITE)) {
       open.write(ByteBuffer.wrap(new byte[] {1, 2, 3, 4, 5, 6, 7, 8}), open.size() - 20);
     }
-    // Within one tick of the file system's clock the time would stay the same.
+    // Bump the mtime, which would not change within one tick of the file system's clock.
     Files.setLastModifiedTime(file, FileTime.fromMillis(written.toMillis() + 1000));
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What CLIENT LIST says a client is, beside redis-server. */
+/** Compares CLIENT LIST output with redis-server. */
 @Timeout(60)
 @Tag("server")
 class ClientListTest {
@@ -97,7 +97,9 @@ class ClientListTest {
     }
   }
 
-  /** What the last of some commands sent at once is answered, client by client. */
+  /**
+   * Sends the pipeline and returns flags, cmd and user for each client in its CLIENT LIST reply.
+   */
   private static List<String> flags(RespClient client, String commands) {
     client.sendRaw(commands.getBytes(StandardCharsets.US_ASCII));
     List<String> flags = new ArrayList<>();
@@ -107,7 +109,7 @@ class ClientListTest {
           .results()
           .forEach(line -> flags.add(line.group(1) + " " + line.group(2) + " " + line.group(3)));
     }
-    // Connections made at once are accepted in any order.
+    // Simultaneous connections may be accepted in any order.
     Collections.sort(flags);
     return flags;
   }

@@ -11,20 +11,20 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
- * The forms of commands in {@code differential/commands.txt}, which says how they are written, and
- * random commands of these forms.
+ * Generates random commands from the templates in {@code differential/commands.txt}, which also
+ * documents their notation.
  *
  * <p>Owned by: the test's thread.
  */
 final class CommandGrammar {
   private static final int REPEATED_MAX = 4;
 
-  /** One repetition in so many is a long one. */
+  /** One in this many repetitions is long. */
   private static final int MANY = 150;
 
   private static final int MANY_MAX = 200;
 
-  /** One command that may wait in so many is made: each takes a tenth of a second. */
+  /** Only one in this many blocking commands is generated, because each takes 100 ms. */
   private static final int WAITS_SELDOM = 100;
 
   /** How the replies of two servers are compared. */
@@ -35,9 +35,9 @@ final class CommandGrammar {
     BUT_FOR_TIMES
   }
 
-  /** One form of a command. */
+  /** A command template. */
   record Form(String name, Comparison comparison, boolean fragile, boolean waits, Part whole) {
-    /** A command of this form. */
+    /** Generates a random command from this template. */
     List<Object> make(RandomArguments arguments) {
       List<Object> command = new ArrayList<>();
       whole.append(command, arguments);
@@ -45,7 +45,7 @@ final class CommandGrammar {
     }
   }
 
-  /** A part of a form. */
+  /** An element of a template. */
   private sealed interface Part {
     void append(List<Object> command, RandomArguments arguments);
   }
@@ -94,13 +94,13 @@ final class CommandGrammar {
   private final List<Form> scriptable = new ArrayList<>();
 
   /**
-   * @param has whether a command of that name is there to be tried
+   * @param has whether the server supports the named command
    */
   CommandGrammar(Predicate<String> has) {
     this(lines(), has);
   }
 
-  /** The forms of these lines, in the notation of that file. */
+  /** Parses templates in the notation of {@code commands.txt}. */
   CommandGrammar(List<String> lines, Predicate<String> has) {
     for (String line : lines) {
       if (!line.isBlank() && !line.startsWith("#")
@@ -110,7 +110,7 @@ final class CommandGrammar {
     }
   }
 
-  /** Any form, each as often as the file says. */
+  /** Picks a random template, weighted as in the file. */
   Form any(RandomGenerator random) {
     while (true) {
       Form form = all.get(random.nextInt(all.size()));
@@ -120,7 +120,7 @@ final class CommandGrammar {
     }
   }
 
-  /** A form whose replies are compared byte by byte and which may be part of a transaction. */
+  /** Picks a template whose replies are compared exactly and which may run in a transaction. */
   Form scriptable(RandomGenerator random) {
     return scriptable.get(random.nextInt(scriptable.size()));
   }
@@ -174,7 +174,7 @@ final class CommandGrammar {
     }
   }
 
-  /** Reads the notation of a form. */
+  /** Parses one template. */
   private static final class Parser {
     private final String text;
     private int at;
@@ -187,7 +187,7 @@ final class CommandGrammar {
       return at == text.length();
     }
 
-    /** Parts up to the end, or to what closes or divides a group. */
+    /** Parses elements up to the end of the text, a closing bracket or a '|'. */
     Part sequence() {
       List<Part> parts = new ArrayList<>();
       while (!atEnd() && "|])".indexOf(text.charAt(at)) < 0) {

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every command that a real Redis lists, asked of Millrace: does it know it, and does COMMAND INFO
- * say the same of it? The outcome is the table in {@code docs/compatibility.md}; with {@code
- * -Dmillrace.compatibility.write=true} this test writes it, and otherwise it finds it so.
+ * Checks that Millrace has every command that a real Redis lists, with the same COMMAND INFO. The
+ * result is the table in {@code docs/compatibility.md}: this test verifies it, or regenerates it
+ * with {@code -Dmillrace.compatibility.write=true}.
  */
 @Tag("server")
 class CompatibilityTest {
@@ -35,7 +35,7 @@ class CompatibilityTest {
   private static final String BEGIN = "<!-- begin: commands -->\n";
   private static final String END = "<!-- end: commands -->\n";
 
-  /** What the table says beside the state, by command or by container. */
+  /** Notes for the table, keyed by command or container command. */
   private static final Map<String, String> REMARKS =
       Map.ofEntries(
           Map.entry("debug", "not every subcommand: what shows Redis's own internals is missing"),
@@ -45,7 +45,7 @@ class CompatibilityTest {
           Map.entry("module|unload", "refused: no modules"),
           Map.entry("script|debug", "no debugger: `YES` and `SYNC` are refused"));
 
-  /** Command lines whose keys are asked for. */
+  /** Command lines for testing COMMAND GETKEYS. */
   private static final List<String> LINES =
       List.of(
           "GET a",
@@ -173,7 +173,7 @@ class CompatibilityTest {
     }
   }
 
-  /** Where the keys are in a command line, for every way commands have of telling. */
+  /** Covers every kind of key specification. */
   @Test
   void shouldFindKeysWhereRedisFindsThem() {
     for (String line : LINES) {
@@ -235,7 +235,9 @@ class CompatibilityTest {
         .toList();
   }
 
-  /** What COMMAND INFO says of one command, sets sorted, without its subcommands; null: nothing. */
+  /**
+   * COMMAND INFO of one command, with sets sorted and without subcommands; null if it is unknown.
+   */
   private static @Nullable Object info(RespClient client, String name) {
     Object reply = list(client.call("COMMAND", "INFO", name)).getFirst();
     if (reply == null) {
@@ -250,7 +252,7 @@ class CompatibilityTest {
     return out;
   }
 
-  /** COMMAND DOCS without what is put in own words, and without the history. */
+  /** COMMAND DOCS without the free-text fields and the history. */
   private static Map<String, Object> docs(List<?> reply) {
     Map<String, Object> out = new TreeMap<>();
     for (int i = 0; i < reply.size(); i += 2) {
@@ -259,8 +261,7 @@ class CompatibilityTest {
       Object children = one.remove("subcommands");
       one.replaceAll((field, value) -> show(value).replace(", deprecated_since, 2.8.12", ""));
       if (children != null) {
-        // What is missing yet is told by the page; what later versions of Redis have is no
-        // difference.
+        // Compare only shared subcommands. Missing ones are documented, and newer ones are allowed.
         Map<String, Object> known = docs(list(children));
         known
             .keySet()

@@ -278,7 +278,7 @@ class CompressedLinkTest {
     }
   }
 
-  /** A full sync at offset 0 from a compressed file, as Valkey's from disk. */
+  /** Scripts a full sync at offset 0 from a compressed RDB, like Valkey's disk-based sync. */
   private ScriptedMaster.Script fullSyncThen(ScriptedMaster.Script stream) throws IOException {
     byte[] empty = Arrays.copyOf("REDIS0010\377".getBytes(ISO_8859_1), 18);
     byte[] rdb = Zstd.wrap(Files.createTempDirectory(directory, "rdb"), Envelope.RDB, empty);

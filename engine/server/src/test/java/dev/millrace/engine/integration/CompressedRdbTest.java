@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** RDB files in the compressed form of Valkey 9.2, made from Redis's with the zstd program. */
+/** Tests Valkey 9.2's compressed RDB format, using a Redis RDB compressed with the zstd program. */
 @Timeout(120)
 @Tag("server")
 @Tag("long")
@@ -36,7 +36,7 @@ class CompressedRdbTest {
       digest = redis.digest();
     }
     byte[] plain = Files.readAllBytes(scratch.resolve("dump.rdb"));
-    // Without a CRC64, only the frame's checksum protects it.
+    // Zero the CRC64, so that only the zstd frame checksum protects the data.
     Arrays.fill(plain, plain.length - Long.BYTES, plain.length, (byte) 0);
     compressed = Zstd.wrap(scratch, Envelope.RDB, plain);
   }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The readers of a server's AOF, once its older segments are compressed. */
+/** Tests resync, rollback and delayed apply on an AOF whose older segments are compressed. */
 @Timeout(240)
 @Tag("server")
 class CompressedSegmentsTest {

@@ -87,7 +87,7 @@ class ConnectionDifferentialTest {
       for (int i = 0; i < SeededPipeline.FIRST_LARGE; i++) {
         compare(new SeededPipeline(1000L * setup, i), reference, tested);
       }
-      // A large one takes seconds, so the setups share the endings among them.
+      // A large pipeline takes seconds, so each setup tests only one of the endings.
       int large = SeededPipeline.FIRST_LARGE + setup % Ending.values().length;
       compare(new SeededPipeline(1000L * setup, large), reference, tested);
       assertThat(millrace.log()).doesNotContain("unexpected error", "Closing client");
@@ -113,7 +113,8 @@ class ConnectionDifferentialTest {
               .as("%s", pipeline)
               .isEqualTo(run(redis, pipeline, Ending.QUIT));
       case RESET -> {
-        // How far it got is a race on any server, but it must have been a prefix, without a gap.
+        // The number of commands executed is racy on any server, but they must form a gapless
+        // prefix.
         Object steps = millrace.peer.client().call("GET", SeededPipeline.STEPS_KEY);
         int done =
             steps == null

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * {@code kill -9} under load, over and over, with {@code appendfsync always}: what was acknowledged
- * is there, once. {@code -Dmillrace.crashCycles=200} runs the long form, {@code -Dmillrace.seed=…}
- * one that failed again.
+ * Repeats {@code kill -9} under load with {@code appendfsync always}, and checks that every
+ * acknowledged write was applied exactly once. Use {@code -Dmillrace.crashCycles=200} for a long
+ * run, and {@code -Dmillrace.seed=…} to reproduce a failure.
  */
 @Tag("server")
 @Tag("long")
@@ -68,11 +68,12 @@ class CrashTest {
   }
 
   /**
-   * One client: increments its counter, then appends one byte to a key named by the new value, and
-   * so on. At most one command is not answered when the server dies, so what must be there is known
-   * but for that one.
+   * A client that repeatedly increments its counter and appends one byte to a key named after the
+   * new value. At most one command is in flight at the kill, so the expected state is known except
+   * for that command.
    *
-   * <p>Owned by: the test's thread, between {@link #join} and {@link #start}; else its own.
+   * <p>Owned by: the test's thread between {@link #join} and {@link #start}, otherwise the writer
+   * thread.
    */
   private static final class Writer {
     private final String name;
@@ -111,7 +112,7 @@ class CrashTest {
           acknowledged.countDown();
         }
       } catch (UncheckedIOException e) {
-        // Killed: what is not answered by now never will be.
+        // The server was killed.
       } catch (AssertionError e) {
         wrong = e;
       } finally {
@@ -142,7 +143,7 @@ class CrashTest {
       }
     }
 
-    /** What was acknowledged is there; the one command in flight may be there or not. */
+    /** Checks that all acknowledged writes are present. The command in flight may or may not be. */
     void compare(RespClient client, String when) {
       long found = number(client, name);
       if (counted || !appended) {

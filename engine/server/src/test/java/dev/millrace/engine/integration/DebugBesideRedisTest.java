@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Subcommands of DEBUG that look inside, and the one that writes to the stream. */
+/** Compares DEBUG's introspection subcommands and DEBUG REPLICATE with Redis. */
 @Timeout(60)
 @Tag("server")
 class DebugBesideRedisTest {
@@ -56,7 +56,7 @@ class DebugBesideRedisTest {
     }
   }
 
-  /** The lines that speak of no slots and chains, of which our tables have none. */
+  /** Drops the lines about slots and chains, which Millrace's hash tables do not report. */
   private static String firstLines(String statistics) {
     return String.join(
         "",
@@ -113,7 +113,8 @@ class DebugBesideRedisTest {
           """);
       twins.end();
       assertThat(twins.ours()).isEqualTo(twins.real()).contains("set b 2");
-      // Redis would send these too; our log is the stream, and has to be readable at a start.
+      // Redis would propagate these too, but here the stream is also the AOF and must stay
+      // loadable.
       for (String refused : List.of("foo", "SHUTDOWN", "MULTI")) {
         assertThat(twins.talk.ours(0).wire("DEBUG", "REPLICATE", refused))
             .startsWith("-ERR only write and publish commands");

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replicas that journal at once and apply later ({@code repl-apply-delay}). */
+/** Tests replicas that journal immediately and apply later ({@code repl-apply-delay}). */
 @Timeout(180)
 @Tag("server")
 class DelayedReplicaTest {
@@ -225,7 +225,7 @@ class DelayedReplicaTest {
     master.client().text("SELECT", "5");
     master.client().text("SET", "applied", "v");
     eventually(() -> hasJournaled(master, replica));
-    // A checkpoint of its own.
+    // Wait so that this write gets its own ledger checkpoint.
     sleepMillis(1500);
     eventually(() -> state(replica).equals("level"));
     long held = replica.offset();
@@ -258,7 +258,7 @@ class DelayedReplicaTest {
       fill(master.client(), 7);
       awaitJournaled(master, replica);
       long base = baseAt(replica.logDirectory());
-      // Not where a segment ends: there it would be taken at once.
+      // Stop mid-segment; at a segment boundary the rewrite would start immediately.
       replica.client().text("MILLRACE", "APPLY", "UNTIL", Long.toString(base + 5000));
       replica.client().text("MILLRACE", "APPLY", "CATCHUP");
       await().atMost(PATIENCE).until(() -> state(replica).equals("held"));
@@ -268,7 +268,7 @@ class DelayedReplicaTest {
       assertThat(baseAt(replica.logDirectory())).isLessThan(master.offset() - 1000);
       await().atMost(PATIENCE).until(() -> state(replica).equals("held"));
 
-      // Replicas of a delayed one get all that it has journaled.
+      // Sub-replicas receive everything that the delayed replica has journaled.
       below.follow(replica.port());
       await()
           .atMost(PATIENCE)
@@ -304,7 +304,7 @@ class DelayedReplicaTest {
       assertThat(found).isEqualTo(wanted);
       await().atMost(PATIENCE).until(() -> state(replica).equals("level"));
       master.client().text("SELECT", "0");
-      // Off while it runs: from the next link on it is a replica like any other, and on again.
+      // Disable the delay at runtime, making it a normal replica, then enable it again.
       for (String delay : List.of("0", "2")) {
         replica.client().text("CONFIG", "SET", "repl-apply-delay", delay);
         await()
@@ -404,7 +404,7 @@ class DelayedReplicaTest {
           .contains("the dataset is at offset " + replica.offset());
       assertThat(client.text("CONFIG", "GET", "repl-apply-until")).contains("-1");
 
-      // A master and a replica again, with another dataset: what was said of the old one is over.
+      // Promotion followed by a full sync must clear the limit that was set for the old dataset.
       client.text("MILLRACE", "APPLY", "UNTIL", Long.toString(replica.offset()));
       client.text("REPLICAOF", "NO", "ONE");
       master.client().text("SET", "b", "v");

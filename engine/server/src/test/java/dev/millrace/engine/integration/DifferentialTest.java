@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A long random mixture of every command, sent to a Millrace and to a stock Redis at once, with
- * every reply compared; then the data compared in every way there is. More commands by {@code
- * -Dmillrace.differential.commands=N}, others by {@code -Dmillrace.differential.seed=N}.
+ * Sends a long random mix of all commands to Millrace and a stock Redis, comparing every reply and
+ * finally the datasets. Set the length with {@code -Dmillrace.differential.commands=N} and the seed
+ * with {@code -Dmillrace.differential.seed=N}.
  */
 @Tag("server")
 @Tag("long")
@@ -31,12 +31,14 @@ class DifferentialTest {
   private static final int STEPS = 20;
   private static final int LOG_SHOWN = 5_000;
 
-  /** How a HyperLogLog is kept shows in its bytes, so that all servers must have one bound. */
+  /**
+   * A HyperLogLog's encoding is visible in its bytes, so all servers need the same sparse limit.
+   */
   private static final String SPARSE = "--hll-sparse-max-bytes";
 
   private static final String SPARSE_BYTES = "300";
 
-  /** Where small collections become large ones, from one stretch of the run to the next. */
+  /** The encoding limits that the run cycles through. */
   private static final List<Map<String, String>> THRESHOLDS =
       List.of(
           Map.of(
@@ -102,8 +104,8 @@ class DifferentialTest {
       for (int step = 0; step < STEPS; step++) {
         configure(ours, theirs, THRESHOLDS.get(step % THRESHOLDS.size()));
         if (step % 3 == 1) {
-          // While it runs, a new base is taken of the dataset that changes; the last of them is
-          // what the restart begins with.
+          // Rewrite the AOF while the dataset changes. The final restart loads the last of these
+          // bases.
           ours.client().call("BGREWRITEAOF");
         }
         twins.run(COMMANDS * (step + 1) / STEPS - COMMANDS * step / STEPS);
@@ -172,7 +174,7 @@ class DifferentialTest {
     assertSameData("at the end", ours, theirs);
   }
 
-  /** Compares everything there is by digest, and names the keys whose values differ. */
+  /** Compares the dataset digests, and on a mismatch reports the keys that differ. */
   private static void assertSameData(String label, Peer one, Peer theirs) {
     if (one.digest().equals(theirs.digest())) {
       return;

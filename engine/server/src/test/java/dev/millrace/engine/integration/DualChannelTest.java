@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Full syncs by two connections in the words of Valkey 8 (dual channel), of which no server is at
- * hand here: the peers of these tests say what the handshake in Valkey's source says.
+ * Tests Valkey 8's dual-channel full sync without a real Valkey. The scripted peers follow the
+ * handshake in Valkey's source.
  */
 @Timeout(180)
 @Tag("server")
@@ -40,7 +40,7 @@ class DualChannelTest {
       assertThat(first.text("PSYNC", "?", "-1")).isEqualTo("DUALCHANNELSYNC");
       try (RespClient second = RespClient.connect(master.port())) {
         String[] stands = askForDataset(second);
-        // The dataset is there, and nobody has asked for the stream yet: it waits in the log.
+        // Write after the snapshot but before the second PSYNC; the AOF retains these writes.
         master.client().text("SELECT", "3");
         master.client().text("SET", "during", "sync");
         assertThat(first.call("REPLCONF", "set-rdb-client-id", "999999"))
@@ -61,7 +61,7 @@ class DualChannelTest {
       await()
           .atMost(PATIENCE)
           .until(() -> master.info("replication").toString().contains("state=online"));
-      // One full sync, of which the second PSYNC was a part.
+      // The second PSYNC counts as part of the one full sync.
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isZero();
       assertThat(master.infoNumber("stats", "sync_partial_err")).isZero();
@@ -154,7 +154,7 @@ class DualChannelTest {
   @Test
   void whoeverHangsUpBeforeItHasTheDatasetShouldBeNotedAsNotServed() {
     try (InProcessServer master = InProcessServer.start("--repl-transfer-max-rate", "2mb")) {
-      // More than a socket takes at once.
+      // Write more than fits in a socket buffer.
       SplittableRandom random = new SplittableRandom(1);
       for (int i = 0; i < 100; i++) {
         StringBuilder value = new StringBuilder();
@@ -182,7 +182,7 @@ class DualChannelTest {
                   assertThat(link.shakeHands()).isEqualTo("PSYNC ? -1");
                   link.send("+DUALCHANNELSYNC\r\n");
                   assertThat(link.shakeHands()).isEqualTo("PSYNC " + ID + " " + (OFFSET + 1));
-                  // No SELECT: the database is the dataset's.
+                  // No SELECT: the selected database comes from the RDB.
                   link.send("+CONTINUE " + ID + "\r\n" + set);
                   hold.countDown();
                   link.stay();
@@ -243,7 +243,7 @@ class DualChannelTest {
     assertThat(first.text("REPLCONF", "version", "8.0.1")).isEqualTo("OK");
   }
 
-  /** Offset, history, database and client ID, as the master says them. */
+  /** Requests the RDB. Returns the offset, replication ID, database and client ID from $ENDOFF. */
   private static String[] askForDataset(RespClient second) {
     assertThat(
             second.text(

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** On which cores the threads of a real server may run. */
+/** Tests the CPU affinity of a real server's threads. */
 @Tag("long")
 @Tag("server")
 @Timeout(120)
@@ -119,7 +119,7 @@ class ExecutorAffinityTest {
       awaitBoundExecutor(server);
       String first = allCores.replaceFirst("\\D.*", "");
 
-      // It fails when a thread ends under it.
+      // Retry, because taskset fails if a thread exits while it runs.
       await()
           .until(() ->
               new ProcessBuilder("taskset", "-acp", first, Long.toString(pid))
@@ -130,7 +130,7 @@ class ExecutorAffinityTest {
 
       for (int i = 0; i < 50; i++) {
         server.client().text("PING");
-        // A blocked client's timeout is work that no event loop waits for, so it is a release.
+        // No event loop waits for a blocked client's timeout, so the timeout unpins the executor.
         server.client().call("BLPOP", "none", "0.001");
         assertThat(coresByThread()).containsEntry(EXECUTOR, first);
       }

@@ -101,7 +101,7 @@ class FailoverTest {
       try (RespClient writer = RespClient.connect(ours.port())) {
         Thread write = Thread.ofVirtual().start(() -> writer.text("SET", "held", "1"));
         await().during(Duration.ofMillis(300)).until(write::isAlive);
-        // What ends a pause of CLIENT PAUSE lets nothing into the stream here.
+        // CLIENT UNPAUSE must not release writes that the failover has paused.
         assertThat(client.text("CLIENT", "UNPAUSE")).isEqualTo("OK");
         assertThat(client.text("GET", "held")).isEqualTo("(nil)");
         assertThat(client.text("FAILOVER", "ABORT")).isEqualTo("OK");
@@ -128,14 +128,14 @@ class FailoverTest {
       stock.follow(ours.port());
       awaitEqual(ours, stock);
       String id = ours.infoField("replication", "master_replid");
-      // PSYNC is forbidden there.
+      // Make the target reject PSYNC.
       stock.client().text("ACL", "SETUSER", "default", "-psync");
       assertThat(ours.client().text("FAILOVER", "TO", "127.0.0.1", port(stock))).isEqualTo("OK");
       await()
           .atMost(Duration.ofSeconds(20))
           .until(() -> "OK".equals(ours.client().call("SET", "k", "v")));
       assertThat(ours.infoField("replication", "role")).isEqualTo("master");
-      // It had been a replica for a moment, whose history forks with the next write.
+      // The server was briefly a replica, so it continues under a new replication ID.
       assertThat(ours.infoField("replication", "master_replid")).isNotEqualTo(id);
       awaitEqual(ours, stock);
     }

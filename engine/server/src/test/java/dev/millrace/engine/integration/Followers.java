@@ -12,13 +12,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/** Servers that follow another one, and what a test asks of them together. */
+/** Helpers for starting replicas, disconnecting them and waiting for them to catch up. */
 public final class Followers {
   static final Duration PATIENCE = Duration.ofSeconds(90);
 
   private Followers() {}
 
-  /** Starts a stock redis-server that follows the server at this port. */
+  /** Starts a stock redis-server as a replica of the given port. */
   static RealRedis stock(int masterPort, String... arguments) {
     List<String> all = new ArrayList<>(List.of("--enable-debug-command", "yes"));
     all.addAll(List.of("--replicaof", "127.0.0.1", Integer.toString(masterPort)));
@@ -30,14 +30,14 @@ public final class Followers {
   static void awaitEqual(Peer master, Peer... replicas) {
     for (Peer replica : replicas) {
       awaitOffset(master, replica);
-      // Keys expire meanwhile, on the master first.
+      // Retry, because keys may expire during the comparison, on the master first.
       await()
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(() -> assertThat(replica.digest()).isEqualTo(master.digest()));
     }
   }
 
-  /** Waits until the replica's link is up and it stands where the master does. */
+  /** Waits until the replica's link is up and its offset equals the master's. */
   public static void awaitOffset(Peer master, Peer replica) {
     await()
         .atMost(PATIENCE)
@@ -51,7 +51,7 @@ public final class Followers {
         });
   }
 
-  /** Waits until the replica says that its link is up. */
+  /** Waits until the replica reports its link as up. */
   public static void awaitLink(Peer replica) {
     await()
         .atMost(PATIENCE)
@@ -71,8 +71,8 @@ public final class Followers {
   }
 
   /**
-   * Takes a replica out: its process is stopped and its link closed on the master, so that it
-   * misses everything from here until it is thawed.
+   * Suspends a replica's process and closes its link on the master, so that it misses all writes
+   * until it is resumed.
    */
   static void takeAway(Peer master, RealRedis replica) {
     awaitOffset(master, replica);

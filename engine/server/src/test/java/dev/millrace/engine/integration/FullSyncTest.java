@@ -26,16 +26,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What a master sends as its whole dataset, when it is not whole or not sound; and what clients see
- * meanwhile.
+ * Tests a replica's full sync, including truncated or corrupt RDBs, and what clients see during the
+ * load.
  */
 @Timeout(180)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")
 class FullSyncTest {
   private static final String ID = "a".repeat(40);
 
-  /** What is less than this is loaded as if in no time. */
+  /** Loads smaller than this setting are invisible to clients. */
   private static final String SEEN = "--loading-process-events-interval-bytes";
 
   private static final int KEYS = 300;
@@ -69,7 +69,7 @@ class FullSyncTest {
         + "' end}";
   }
 
-  /** A dataset as a fault has left it. */
+  /** Returns the RDB with the given fault injected. */
   private static byte[] damaged(String fault) {
     byte[] rdb = sound.clone();
     int middle = rdb.length / 2;
@@ -127,7 +127,7 @@ class FullSyncTest {
       master.then(link -> sendSoundAfter(hold, link));
       replica.follow(master.port());
       await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
-      // Between the two: nothing of the damaged one is there.
+      // Before the second sync, none of the corrupt RDB's data must be visible.
       boolean kept = mode.equals("swapdb");
       assertThat(client.text("DBSIZE")).isEqualTo(kept ? "1" : "0");
       assertThat(client.text("GET", "old")).isEqualTo(kept ? "data" : "(nil)");
@@ -195,7 +195,7 @@ class FullSyncTest {
         .anyMatch(thread -> thread.getName().equals("rdb-reader"));
   }
 
-  /** Announces the whole dataset, sends only this part, and keeps the link open. */
+  /** Announces the full RDB length, sends only this part, and keeps the link open. */
   private static void sendAndStay(byte[] part, ScriptedMaster.Link link) throws IOException {
     link.shakeHands();
     link.send("+FULLRESYNC " + ID + " 1000\r\n$" + sound.length + "\r\n");
@@ -245,7 +245,7 @@ class FullSyncTest {
           .atMost(PATIENCE)
           .until(() -> RespClient.render(replica.client().call("GET", "k")).equals("v"));
       assertThat(replica.client().text("DBSIZE")).isEqualTo(Integer.toString(KEYS + 2));
-      // The link is lost: all over again, for such a master continues nothing.
+      // After the link drops, another full sync follows, because this master has no partial resync.
       await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 4);
       assertThat(master.asked()).noneMatch(each -> each.startsWith("REPLCONF ACK"));
       assertThat(master.syncsAsked().get(1)).isEqualTo("SYNC");
@@ -351,7 +351,7 @@ class FullSyncTest {
       });
       replica.follow(master.port());
       await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
-      // Nobody may continue from a dataset that is not what the history says.
+      // The dataset no longer matches its replication history, so partial resync is not allowed.
       assertThat(master.syncsAsked().get(1)).isEqualTo("PSYNC ? -1");
       assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
       assertThat(replica.client().text("BGREWRITEAOF")).contains("scheduled");
@@ -436,7 +436,7 @@ class FullSyncTest {
       master.client().text("INCR", "counter");
       Followers.awaitEqual(master, middle);
       Followers.awaitEqual(master, last);
-      // A second full sync, of a replica that keeps a log for its own replica.
+      // A second full sync, now that the middle server keeps an AOF for its own replica.
       middle.client().text("REPLICAOF", "NO", "ONE");
       middle.client().text("SET", "own", "way");
       master.client().text("SET", "other", "way");
@@ -464,7 +464,7 @@ class FullSyncTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isZero();
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
-      // What the RDB does not hold is lost: who has it cannot continue.
+      // The crash loses writes made after the RDB, so a replica that has them needs a full sync.
       await()
           .atMost(PATIENCE)
           .until(() -> {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Libraries of functions are data: wherever the keys come through, so do they. */
+/** Function libraries must be persisted and replicated wherever keys are. */
 @Timeout(120)
 @Tag("server")
 class FunctionsKeptTest {

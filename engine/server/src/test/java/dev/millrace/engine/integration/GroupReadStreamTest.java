@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What XREADGROUP sends to replicas from inside transactions and scripts, beside redis-server. */
+/** Compares the propagation of XREADGROUP in transactions and scripts with redis-server. */
 @Timeout(60)
 @Tag("server")
 class GroupReadStreamTest {
@@ -43,12 +43,12 @@ class GroupReadStreamTest {
       assertThat(comparable(ours))
           .isEqualTo(comparable(twins.real()))
           .anyMatch(command -> command.startsWith("XCLAIM s g c2 0 3-1 TIME"));
-      // What Redis says only with NOACK: docs/compatibility.md.
+      // Redis propagates this only with NOACK; see docs/compatibility.md.
       assertThat(ours).contains("XGROUP SETID s g 1-1 ENTRIESREAD 1");
     }
   }
 
-  /** Without the times, the counts of entries read, and the units that these are put into. */
+  /** Strips timestamps, ENTRIESREAD updates, and MULTI/EXEC. */
   private static List<String> comparable(List<String> commands) {
     return commands.stream()
         .filter(command -> !command.contains(" ENTRIESREAD "))

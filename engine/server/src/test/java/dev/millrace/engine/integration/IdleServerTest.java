@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What wakes the threads of a server without requests. */
+/** Counts the thread wake-ups of an idle server. */
 @Tag("long")
 @Tag("server")
 @Timeout(120)
 class IdleServerTest {
   private static final int WINDOW_SECONDS = 3;
 
-  /** How often all threads together went to sleep within the window. */
+  /** The number of voluntary context switches of the server's main threads during the window. */
   private static long wakeUps(long pid) throws IOException, InterruptedException {
     long before = sleeps(pid);
     TimeUnit.SECONDS.sleep(WINDOW_SECONDS);
@@ -45,7 +45,7 @@ class IdleServerTest {
   }
 
   private static void awaitIdle(long pid) {
-    // The executor and the journal wake once a second each, and the check of the files reports.
+    // The executor and the journal each wake once per second, plus reports from the file check.
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreException(NoSuchFileException.class)

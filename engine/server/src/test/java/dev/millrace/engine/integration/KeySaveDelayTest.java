@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** {@code rdb-key-save-delay}: snapshots take their time, and nobody else does. */
+/** {@code rdb-key-save-delay} must slow down snapshots and nothing else. */
 @Timeout(60)
 @Tag("server")
 @Tag("long")

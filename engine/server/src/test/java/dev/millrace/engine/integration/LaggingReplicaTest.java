@@ -36,9 +36,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What a master keeps and reports for a replica that lags, and when it gives the replica up.
+ * Tests what a master retains and reports for a lagging replica, and when it drops the replica.
  *
- * <p>Longer by {@code -Dmillrace.kills=50}.
+ * <p>Use {@code -Dmillrace.kills=50} for a longer run.
  */
 @Timeout(600)
 @Tag("server")
@@ -65,7 +65,9 @@ class LaggingReplicaTest {
     return InProcessServer.start(directory, new ServerParts(List.of(spy)), SMALL);
   }
 
-  /** A base that needs more than the volume has; until it is closed, the journal waits for it. */
+  /**
+   * Starts a base that reserves more space than the volume has, stalling the journal until closed.
+   */
   private BaseDraft claimTheVolume() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
     return log.drafts().newBase(log.writtenOffset(), Long.MAX_VALUE / 2);
@@ -141,7 +143,7 @@ class LaggingReplicaTest {
         RealRedis replica = Followers.stock(link.port())) {
       fallBehind(master, link);
       if (source.equals("log")) {
-        // It reconnects, and is then sent files.
+        // Force a reconnect, so that the replica is served from segment files.
         link.cut();
         await()
             .atMost(Followers.PATIENCE)
@@ -170,7 +172,7 @@ class LaggingReplicaTest {
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitEqual(master, replica);
       RespClient client = master.client();
-      // The periodic work is what notices a hanging disk.
+      // Pause the cron, which would otherwise detect the stalled disk.
       client.text("DEBUG", "PAUSE-CRON", 1);
       client.text("WAITAOF", 1, 0, 0);
 
@@ -195,7 +197,7 @@ class LaggingReplicaTest {
 
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitEqual(master, replica);
-        // Before the next write, because a retry at a later offset would succeed.
+        // Check before the next write, because a retry at a later offset would succeed.
         assertThat(master.infoNumber("persistence", "aof_base_size")).isZero();
         master.client().text("SET", "after", "v");
         Followers.awaitEqual(master, replica);

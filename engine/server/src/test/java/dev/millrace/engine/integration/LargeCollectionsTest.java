@@ -23,11 +23,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Whatever adds to a collection of many elements or ends it (law L6): no such command holds the
- * executor for a millisecond. {@code -Dmillrace.largeCollection=5000000} runs the full size.
+ * L6: no command that adds to or deletes a large collection may block the executor for a
+ * millisecond. {@code -Dmillrace.largeCollection=5000000} runs the full size.
  *
- * <p>On a busy machine a command also takes long when the scheduler runs another thread meanwhile;
- * that happens at another command each time, so what counts is what is slow in every try.
+ * <p>On a busy machine, preemption can slow down any command, but a different one each time. So
+ * only commands that are slow in every attempt count.
  */
 @Timeout(900)
 @Tag("server")
@@ -40,7 +40,7 @@ class LargeCollectionsTest {
   private static final int WARM_COLLECTIONS = 60;
   private static final int WARM_ELEMENTS = 1000;
 
-  /** How one element is added to the key {@code big}. */
+  /** The command that adds one element to the key {@code big}, for each type. */
   @SuppressWarnings("ImmutableEnumChecker")
   enum Kind {
     HASH(i -> List.of("HSET", "big", "field:" + i, "value:" + i)),
@@ -59,7 +59,7 @@ class LargeCollectionsTest {
 
   private static LiveServer server;
 
-  // One for all: what the JVM has compiled for one kind serves the others.
+  // All tests share one server, and therefore its JIT warm-up.
   @BeforeAll
   static void startServer() {
     server = LiveServer.startFast("--appendonly", "no", "--save", "");
@@ -116,8 +116,8 @@ class LargeCollectionsTest {
   }
 
   /**
-   * Lets the JVM compile what turns a small collection into a large one, which a server does once
-   * for each: interpreted, the 512 fields of a listpack alone take a millisecond on a slow machine.
+   * Warms up the JIT for the encoding conversion, which runs only once per collection. In the
+   * interpreter, converting a 512-field listpack takes a millisecond on a slow machine.
    */
   private static void warm(RespClient client, Kind kind) {
     client.text("FLUSHALL");
@@ -129,7 +129,7 @@ class LargeCollectionsTest {
     awaitFreed(client);
   }
 
-  /** What the collection itself makes slow is slow each time; what the scheduler does is not. */
+  /** Repeats the command to distinguish inherent slowness from scheduling noise. */
   private static boolean isSlowEachTime(List<String> command, List<byte[]> elements) {
     RespClient client = server.client();
     boolean slow = true;
@@ -170,7 +170,7 @@ class LargeCollectionsTest {
         : argument.toString();
   }
 
-  /** So many elements for the key, a batch of commands in each. */
+  /** Encodes the commands that add the given number of elements, in batches. */
   private static List<byte[]> requests(Kind kind, long elements) {
     List<byte[]> requests = new ArrayList<>();
     for (long i = 0; i < elements; i += BATCH) {

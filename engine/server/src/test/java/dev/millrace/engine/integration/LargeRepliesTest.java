@@ -14,11 +14,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A large string is sent from where it lies, and arrives as it was when it was asked for. */
+/**
+ * Large strings are sent without copying; the client must still get the value as of its request.
+ */
 @Timeout(120)
 @Tag("server")
 class LargeRepliesTest {
-  /** More than the sockets between server and reader hold. */
+  /** Larger than the socket buffers between server and client. */
   private static final int BYTES = 7_000_000;
 
   private static final List<String> CHANGES =

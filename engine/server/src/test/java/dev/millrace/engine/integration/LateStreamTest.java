@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Servers that apply the stream only after expiries in it have passed end up with the master's
- * data, which has removed or extended many of those in time.
+ * A server that applies the stream after its expiry times have passed must still match the master,
+ * which removed or extended many of those TTLs before they elapsed.
  */
 @Tag("long")
 @Tag("server")

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random commands of later versions give the replies of Redis 8.8, and the same data on every kind
+ * Random post-7.0 commands must give the same replies as Redis 8.8, and the same data on every kind
  * of replica and after a restart. Each file under {@code differential/} is one mix of commands, and
  * {@link StreamLoad} is another.
  */
@@ -79,7 +79,7 @@ class LaterDifferentialTest {
       for (Peer replica : ourReplicas) {
         assertThat(values(replica)).as("the replica on %d", replica.port()).isEqualTo(expected);
       }
-      // Not with their master: see StreamLoad.isPropagatedExactlyByRedis.
+      // Compare with each other, not their master: see StreamLoad.isPropagatedExactlyByRedis.
       assertThat(values(millraceOfTheirs)).as("Redis's replicas").isEqualTo(values(redisOfTheirs));
       ours.stop();
       ours.restart();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The INFO fields that came after Redis 7.0 count what their names say. */
+/** Tests the INFO fields added after Redis 7.0. */
 @Timeout(120)
 @Tag("server")
 class LaterInfoTest {

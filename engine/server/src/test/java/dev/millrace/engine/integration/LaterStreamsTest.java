@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The stream commands of Redis 8: their replies, and what replicas and restarts keep of them. */
+/** Tests the stream commands of Redis 8: replies, replication and persistence. */
 @Timeout(120)
 @Tag("server")
 class LaterStreamsTest {

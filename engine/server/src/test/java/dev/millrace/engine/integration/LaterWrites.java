@@ -73,9 +73,9 @@ public final class LaterWrites {
   }
 
   /**
-   * Runs and compares; fails too if the server has such a command that was never sent.
+   * Runs and compares. Also fails if any post-7.0 write command was never sent.
    *
-   * @param mixed whether half of the commands are those of Redis 7.0
+   * @param mixed whether half of the commands are Redis 7.0 commands
    */
   public void run(int steps, boolean mixed) throws InterruptedException {
     try (InProcessServer master = InProcessServer.start("--repl-diskless-sync-delay", "0");
@@ -127,7 +127,7 @@ public final class LaterWrites {
 
   private void requireAllSent(Set<String> writes) {
     Set<String> later = new TreeSet<>(writes);
-    // Only a master may send it, which SlotDeletionTest covers.
+    // Only a master may send this command; SlotDeletionTest covers it.
     later.remove("cluster|flushslot");
     try (RealRedis redis = RealRedis.start()) {
       later.removeAll(writeCommands(redis));
@@ -174,7 +174,7 @@ public final class LaterWrites {
     return command;
   }
 
-  /** The commands whose arguments are what another command has replied. */
+  /** Covers RESTORE and BF.LOADCHUNK, whose arguments come from another command's reply. */
   private void copyInParts(RespClient client) {
     if (client.call("DUMP", "hash:" + random.nextInt(5)) instanceof byte[] payload) {
       client.call("RESTORE", "hash:" + random.nextInt(5), 0, payload, "REPLACE");
@@ -190,9 +190,7 @@ public final class LaterWrites {
     }
   }
 
-  /**
-   * The contents once everything with a short time to live is gone, so that they no longer change.
-   */
+  /** Waits until all short TTLs have expired, then returns the now stable contents. */
   private static Map<String, String> settled(Peer master) throws InterruptedException {
     Thread.sleep(2L * RandomArguments.SOON_MILLIS);
     // A digest includes expired fields until active expiry deletes them; reads only hide them.

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** See {@link LaterWrites}; other commands by {@code -Dmillrace.differential.seed=N}. */
+/** See {@link LaterWrites}. Set the seed with {@code -Dmillrace.differential.seed=N}. */
 @Timeout(300)
 @Tag("server")
 class LaterWritesTest {

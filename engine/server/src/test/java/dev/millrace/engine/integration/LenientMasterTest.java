@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Calls that a client of Millrace is refused, but that a master accepts and propagates. */
+/** Tests commands that Millrace rejects from clients, but that a stock master may propagate. */
 @Timeout(120)
 @Tag("server")
 class LenientMasterTest {
@@ -30,7 +30,7 @@ class LenientMasterTest {
   private static final String LATE = "5000000000000";
 
   /**
-   * A call, and a read that shows its effect. The word K is a key of its own.
+   * Writes, and a read that shows their effect. K is replaced by a unique key.
    *
    * @param writes commands separated by semicolons
    */

@@ -69,7 +69,7 @@ class LiveMigrationTest {
   }
 
   /**
-   * Leaves out the commands after which no replica of Redis equals its master. For those, {@link
+   * Omits the commands that make even Redis's own replicas diverge. For those, {@link
    * LaterDifferentialTest} compares a Millrace replica with a Redis replica.
    */
   private Object[] propagatedByRedis() {
@@ -84,7 +84,7 @@ class LiveMigrationTest {
   private void migrate(Peer peer, Supplier<Object[]> streamCommands) {
     try (InProcessServer millrace = millrace()) {
       handOver(peer, millrace, streamCommands);
-      // The peer's dataset diverges, so that the way back needs a full sync.
+      // Make the peer's dataset diverge, so that migrating back needs a full sync.
       peer.client().call("SET", "diverged", 1);
       handOver(millrace, peer, streamCommands);
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Replicas that were away for longer than memory remembers, or are too slow for it. */
+/** Tests partial resync from the AOF, for replicas whose offset is no longer in the backlog. */
 @Timeout(240)
 @Tag("server")
 class LogResyncTest {
@@ -47,7 +47,7 @@ class LogResyncTest {
         Signals.freeze(replica.processId());
         Followers.cutLinks(master);
         Traffic.set(master.port(), "missed", 2000, 1000, MISSED_BYTES);
-        // The journal is a little behind what was acknowledged.
+        // The journal lags slightly behind the acknowledged writes.
         await().until(() -> master.infoNumber("replication", "log_segments") > 5);
         Signals.thaw(replica.processId());
         long atReturn = writer.acknowledged();
@@ -182,12 +182,12 @@ class LogResyncTest {
       link.speed(2 * MEGABYTE);
       Traffic.set(master.port(), "burst", 64, valueBytes, 3 * burst);
 
-      // What waits for the journal goes when it has written, up to the 64 blocks of 1 MB that are
-      // kept for the next burst. What a slow replica cost in memory would stay, and be all of it.
+      // The backlog shrinks once the journal catches up, except for 64 pooled 1 MB blocks. If the
+      // slow replica were buffered in memory, the whole burst would stay resident.
       await()
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(() -> assertThat(residentBytes(master) - resident).isLessThan(burst));
-      // What the kernel holds for the socket goes first: a few megabytes, or seconds.
+      // The kernel's socket buffer drains first, which takes a few megabytes, or several seconds.
       await()
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(() ->

@@ -15,9 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The main job at a size that fills segments: a dataset of 50 MB, a stock replica that misses 100
- * MB, a backlog of 1 MB, segments of 16 MB, transfers at 32 MB/s, and writers that never wait for
- * it.
+ * Tests partial resync from the AOF at scale: a 50 MB dataset, a stock replica that misses 100 MB,
+ * a 1 MB backlog, 16 MB segments and transfers at 32 MB/s. Writers must not be stalled.
  */
 @Timeout(480)
 @Tag("server")
@@ -49,15 +48,16 @@ class LongAbsenceTest {
       Traffic.set(master.port(), "key", KEYS, VALUE_BYTES, DATASET_BYTES);
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitLink(replica);
-        // It would run on a machine of its own: what it needs to apply it all is not ours to
-        // measure.
+        // Give the replica its own core, as on a separate host, so that its CPU use is not
+        // measured.
         Signals.confine(replica.processId(), ends.getLast());
         Signals.confine(master.processId(), ends.getFirst());
         Signals.confine(here, ends.getFirst());
         List<String> measured = new ArrayList<>();
         boolean unstalled = false;
         for (int round = 1; round <= ROUNDS && !unstalled; round++) {
-          // A machine with other work may spoil a measurement; what is sent is checked each time.
+          // Retry, because noise may spoil a latency measurement. Correctness is checked every
+          // round.
           Round result = missAndReturn(master, replica, writer, round);
           measured.add(result.toString());
           unstalled = result.isUnstalled();
@@ -82,7 +82,7 @@ class LongAbsenceTest {
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitLink(replica);
         Followers.takeAway(master, replica);
-        // Over both ways to end, for whoever continues past both continues past either.
+        // Miss both a clean restart and a crash, which covers each case in one resync.
         missARestart(master, master::stop);
         missARestart(master, master::kill);
 
@@ -127,7 +127,7 @@ class LongAbsenceTest {
     return new Round(round, median(before), median(during), during.size());
   }
 
-  /** Waits until the journal has forced everything to disk and no base is being taken. */
+  /** Waits until fsyncs have nearly caught up and no AOF rewrite is running. */
   private static void awaitQuiet(LiveServer master) {
     await()
         .atMost(Followers.PATIENCE)
@@ -145,7 +145,7 @@ class LongAbsenceTest {
     return values.stream().sorted().skip(values.size() / 2).findFirst().orElseThrow();
   }
 
-  /** The writers' 99th percentile before and during one transfer, each the median of windows. */
+  /** The writers' p99 before and during one transfer, each as the median over time windows. */
   private record Round(int number, long beforeNanos, long duringNanos, int windows) {
     boolean isUnstalled() {
       return duringNanos < 2 * beforeNanos;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A master that keeps nothing on disk dies, and comes back at once. */
+/** Tests a replica whose master has no persistence, crashes and immediately restarts empty. */
 @Timeout(120)
 @Tag("server")
 class LostMasterTest {

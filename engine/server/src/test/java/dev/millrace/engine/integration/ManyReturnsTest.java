@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** More replicas that return at once than files are sent to at a time. */
+/** Tests more simultaneous resyncs from the AOF than there are transfer threads. */
 @Timeout(180)
 @Tag("server")
 class ManyReturnsTest {
@@ -24,16 +24,16 @@ class ManyReturnsTest {
   private static final int RECEIVE_BUFFER_BYTES = 32 << 10;
   private static final int PIECE_BYTES = 64 << 10;
 
-  /** A replica that has asked for the stream, and reads it when it is told to. */
+  /** Connects a replica that sends PSYNC but does not read until the test does so. */
   private static RespClient returning(int port, String id) {
-    // Little is received unread, so that a transfer cannot end before anything was read.
+    // Use a small receive buffer, so that the transfer cannot finish before the test reads.
     RespClient replica = RespClient.connect(port, RECEIVE_BUFFER_BYTES);
     assertThat(replica.text("REPLCONF", "capa", "psync2")).isEqualTo("OK");
     assertThat(replica.text("PSYNC", id, "1")).isEqualTo("CONTINUE " + id);
     return replica;
   }
 
-  /** The checksum of so many bytes of the stream. */
+  /** Reads the given number of stream bytes and returns their checksum. */
   private static long read(RespClient replica, long bytes) {
     CRC32C crc = new CRC32C();
     for (long left = bytes; left > 0; ) {
@@ -67,10 +67,10 @@ class ManyReturnsTest {
             .atMost(Duration.ofSeconds(5))
             .until(
                 () -> replicas.stream().filter(RespClient::hasInput).count() == TRANSFERS_AT_ONCE);
-        // Those that wait keep nobody else from being served.
+        // Queued replicas must not block other clients.
         assertThat(master.client().text("SET", "meanwhile", "v")).isEqualTo("OK");
         assertThat(master.infoNumber("replication", "connected_slaves")).isEqualTo(REPLICAS);
-        // Those that were served first give their places up.
+        // Drain the active transfers first, to free their threads for the queued replicas.
         List<RespClient> inTurn = new ArrayList<>(replicas);
         inTurn.sort((a, b) -> Boolean.compare(b.hasInput(), a.hasInput()));
         List<Long> sums = inTurn.stream().map(replica -> read(replica, end)).toList();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A master that is named by a host name, as in a cloud, where addresses change. */
+/** Tests a master configured by a host name whose address changes, as is common in a cloud. */
 @Timeout(60)
 @Tag("server")
 class MasterByNameTest {

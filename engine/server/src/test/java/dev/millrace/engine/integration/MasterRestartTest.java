@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What replicas of a master may continue when it starts again, on its own log or another's. */
+/** Tests which replicas may partially resync after a master restarts from its AOF or a backup. */
 @Timeout(120)
 @Tag("server")
 class MasterRestartTest {
@@ -30,7 +30,7 @@ class MasterRestartTest {
     return InProcessServer.start(Files.createDirectories(parent.resolve(name)), arguments);
   }
 
-  /** A master on the port that {@link #FOLLOWS} names, whenever it starts. */
+  /** Starts the master on the fixed port in {@link #FOLLOWS}. */
   private InProcessServer master() throws IOException {
     return start("master", "--port", FOLLOWS[1].split(" ")[1]);
   }
@@ -84,7 +84,7 @@ class MasterRestartTest {
       delete(log);
       copy(backup, log);
       try (InProcessServer master = master()) {
-        // More than was written there before: their offsets are a part of this stream, too.
+        // Write past the replicas' offsets, so that those offsets also exist in the new history.
         Traffic.set(master.port(), "other", 20, 20, 20_000);
         Signals.thaw(stock.processId());
         try (InProcessServer ours = start("ours", FOLLOWS)) {

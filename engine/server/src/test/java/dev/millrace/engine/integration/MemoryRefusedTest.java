@@ -14,7 +14,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A process that may have no more address space: its server refuses what needs some, and lives. */
+/**
+ * At its address space limit, the server must reject commands that need memory and keep running.
+ */
 @Tag("server")
 class MemoryRefusedTest {
   private static final SystemCall PRLIMIT = SystemCall.returningInt("prlimit");

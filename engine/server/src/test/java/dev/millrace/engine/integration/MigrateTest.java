@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** MIGRATE from Millrace to a stock Redis: what arrives there is gone here, and nothing else is. */
+/**
+ * Tests MIGRATE to a stock Redis. Only keys that the target accepts are deleted from the source.
+ */
 @Timeout(60)
 @Tag("server")
 class MigrateTest {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** MILLRACE DIGEST: two nodes shown equal at one offset, or the key named that differs. */
+/** Tests MILLRACE DIGEST, which compares two nodes at one offset and locates differing keys. */
 @Tag("server")
 class MillraceDigestTest {
   private static final String[] COMMANDS = {
@@ -130,7 +130,7 @@ class MillraceDigestTest {
     }
   }
 
-  /** What DEBUG DIGEST does not see: when something expires, and the groups of a stream. */
+  /** DEBUG DIGEST ignores expiry times and stream metadata such as consumer groups. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -177,7 +177,7 @@ class MillraceDigestTest {
       client.text("MULTI");
       client.text("MILLRACE", "DIGEST");
       assertThat(client.wire("EXEC")).contains("is not allowed in this context");
-      // Who waits for an offset and goes is forgotten.
+      // A client that disconnects while waiting for an offset must be cleaned up.
       try (RespClient gone = RespClient.connect(server.port())) {
         gone.send("MILLRACE", "DIGEST", "AT", Long.toString(offset + 10));
         gone.sendRaw(new byte[0]);
@@ -201,7 +201,7 @@ class MillraceDigestTest {
     System.arraycopy(more, 0, command, 2, more.length);
     Object reply = client.call((Object[]) command);
     if (!(reply instanceof List)) {
-      // Another's snapshot was being written.
+      // Retry, because another snapshot was in progress.
       reply = client.call((Object[]) command);
     }
     return map(reply);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A pause that begins inside a transaction stops expiry only after it. */
+/** A CLIENT PAUSE inside a transaction suspends expiry only once the transaction has ended. */
 @Timeout(60)
 @Tag("server")
 class PausedExpiryTest {

@@ -12,17 +12,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Replicas get what comes in masses a little later; who waits for them is not to feel that. */
+/** Under heavy writes, sends to replicas are batched. That must not delay WAIT. */
 @Timeout(120)
 @Tag("server")
 @Tag("long")
 class PromptWaitTest {
   private static final int WAITS = 400;
 
-  /** Half of what replicas get such writes later: what WAIT may not lose. */
+  /** The allowed slowdown of WAIT: half of the batching delay. */
   private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** The server sees how much is written ten times a second. */
+  /** Time for the server to notice the write rate, which it samples every 100 ms. */
   private static final long SEEN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
   @Test
@@ -31,7 +31,7 @@ class PromptWaitTest {
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitEqual(master, replica);
       RespClient client = master.client();
-      // The machine may be slow for a while, but not each time it is looked at.
+      // Retry, to tolerate temporary slowness of the machine.
       await()
           .atMost(Followers.PATIENCE)
           .untilAsserted(() ->

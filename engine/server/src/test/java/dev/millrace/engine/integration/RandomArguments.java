@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
- * Arguments that mean something to the commands they are for about as often as not: few keys, so
- * that commands meet; numbers at the edges, bytes that are no text, long values. Nothing depends on
- * the clock: an expiry is either past or far away.
+ * Generates arguments of which about half are valid: few keys, so that commands collide; boundary
+ * numbers, binary data and long values. Nothing depends on the clock: an expiry is either in the
+ * past or far in the future.
  *
  * <p>Owned by: the test's thread.
  */
@@ -26,15 +26,12 @@ final class RandomArguments {
   };
 
   /**
-   * Keys that are always what they are called: sorted sets with one score for all members, lists.
-   * What certain commands reply about others is in no order, or at random.
+   * Key kinds that never get the wrong type: equal-score sorted sets, and lists. On other values,
+   * the commands that use them give unordered or random replies.
    */
   private static final List<String> ALWAYS_OF_A_KIND = List.of("lex", "seq");
 
-  /**
-   * Whether an argument is such a key; another in its place would ask what even Redis does not
-   * decide.
-   */
+  /** Whether the argument is a fixed-type key. Replacing it would make the reply unspecified. */
   static boolean isAlwaysOfAKind(Object argument) {
     return ALWAYS_OF_A_KIND.stream().anyMatch(kind -> argument.toString().startsWith(kind + ":"));
   }
@@ -97,12 +94,12 @@ final class RandomArguments {
     return random.nextInt(bound);
   }
 
-  /** Something a command will seldom expect. */
+  /** An edge-case argument that most commands reject. */
   Object edge() {
     return EDGES[random.nextInt(EDGES.length)];
   }
 
-  /** Appends one argument of this kind, or several where the kind says so. */
+  /** Appends one argument of the given kind, or several for compound kinds. */
   void append(String kind, List<Object> to) {
     if (kind.startsWith("keys:")) {
       lastKeys = 1 + random.nextInt(3);
@@ -233,7 +230,9 @@ final class RandomArguments {
     return chance(3) ? id : id + "-" + random.nextInt(100);
   }
 
-  /** Now and then past; else far away, and from every other moment too. */
+  /**
+   * A TTL that is occasionally in the past, and otherwise long and well separated from the others.
+   */
   private long secondsToLive() {
     return chance(40) ? -random.nextInt(3) : 100_000 + 100_000L * (moments++ % 5000);
   }

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Full syncs by two connections: the dataset by one, and the stream meanwhile by the other. */
+/** Tests full syncs over two connections: one carries the RDB, the other the replication stream. */
 @Timeout(180)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")
 class RdbChannelTest {
   private static final String ID = "b".repeat(40);
@@ -80,7 +80,7 @@ class RdbChannelTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.info("replication").toString()).contains("state=online");
-      // It is a replica like any other: its offset is acknowledged, and a cut is no full sync.
+      // It is now an ordinary replica: it acknowledges offsets and can partially resync.
       master.client().text("SET", "after", "sync");
       assertThat(master.client().call("WAIT", "1", "10000")).isEqualTo(1L);
       master.client().text("CLIENT", "KILL", "TYPE", "replica");
@@ -125,7 +125,7 @@ class RdbChannelTest {
         String[] answer = second.text("PSYNC", "?", "-1").split(" ");
         assertThat(answer).hasSize(3);
         assertThat(answer[0]).isEqualTo("FULLRESYNC");
-        // Before a byte of the dataset was read.
+        // Write before any of the RDB has been read.
         master.client().text("SELECT", "3");
         master.client().text("SET", "during", "sync");
         String stream =
@@ -158,7 +158,7 @@ class RdbChannelTest {
       try (RespClient second = RespClient.connect(master.port())) {
         second.text("REPLCONF", "rdb-channel", "1", "main-ch-client-id", id);
       }
-      // It has not asked for the dataset yet: the place is still taken, and then gone.
+      // The RDB channel closed before requesting the RDB; the master drops the main channel.
       await().atMost(PATIENCE).until(() -> first.isAtEnd());
       assertThat(RespClient.render(late.call("REPLCONF", "main-ch-client-id", id)))
           .contains("Unrecognized RDB client id");
@@ -174,7 +174,7 @@ class RdbChannelTest {
         InProcessServer replica =
             InProcessServer.start(directory, "--replica-full-sync-buffer-limit", "1mb")) {
       replica.follow(master.port());
-      // The limit holds: the rest waits with the master.
+      // The replica stops reading at the buffer limit; the rest stays on the master.
       await()
           .atMost(PATIENCE)
           .until(() ->
@@ -253,7 +253,7 @@ class RdbChannelTest {
     }
   }
 
-  /** The first connection: an invitation, and so many INCR at once. */
+  /** Scripts the main channel: +RDBCHANNELSYNC, then a batch of INCR commands. */
   private static ScriptedMaster.Script streaming(AtomicLong sent, int increments) {
     return link -> {
       link.shakeHands();
@@ -270,7 +270,7 @@ class RdbChannelTest {
     };
   }
 
-  /** The second connection: the dataset, its end as diskless masters mark it. */
+  /** Scripts the RDB channel: sends the RDB with an EOF marker, as in a diskless sync. */
   private static ScriptedMaster.Script base(CountDownLatch hold) {
     return link -> {
       String mark = "m".repeat(40);

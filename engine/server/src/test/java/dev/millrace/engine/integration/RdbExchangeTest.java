@@ -31,7 +31,7 @@ class RdbExchangeTest {
   /** Sizes on both sides of every threshold. */
   private static final int[] SIZES = {1, 5, 130, 600, 1200};
 
-  /** The ziplist of a, 1, b, 2. */
+  /** A ziplist containing a, 1, b, 2. */
   private static final String ZIPLIST =
       "15000000120000000400" + "000161" + "03f2" + "020162" + "03f3ff";
 
@@ -169,7 +169,7 @@ class RdbExchangeTest {
 
   private static List<String> encodings(Peer server) {
     List<?> keys = (List<?>) java.util.Objects.requireNonNull(server.client().call("KEYS", "*"));
-    // A short string that was changed in place becomes embstr by being loaded, in Redis too.
+    // Skip strings: a short raw string becomes embstr on load, in Redis too.
     return keys.stream()
         .filter(key -> !server.client().text("TYPE", key).equals("string"))
         .map(key -> RespClient.render(key) + " " + server.client().text("OBJECT", "ENCODING", key))

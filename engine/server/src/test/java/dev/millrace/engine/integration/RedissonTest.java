@@ -33,8 +33,8 @@ import org.redisson.client.codec.StringCodec;
 import org.redisson.config.Config;
 
 /**
- * Redisson, unchanged: locks that are scripts, hashes and messages together, a RedLock over five
- * servers, and collections.
+ * Tests unmodified Redisson: locks (which combine scripts, hashes and pub/sub), a RedLock across
+ * five servers, and collections.
  */
 @Timeout(180)
 @Tag("server")
@@ -151,7 +151,7 @@ class RedissonTest {
     assertThat(afterwards.get(30, TimeUnit.SECONDS)).isTrue();
   }
 
-  @SuppressWarnings("deprecation") // The lock that the issue of five servers is about.
+  @SuppressWarnings("deprecation") // RedissonRedLock is the lock under test.
   private static RLock redLock(RLock... locks) {
     return new RedissonRedLock(locks);
   }

@@ -22,14 +22,17 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** An old master that is ahead of its successor goes back to where they parted, and continues. */
+/**
+ * Tests that a former master that is ahead of the new master rolls back to the divergence point and
+ * then partially resyncs.
+ */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 @Tag("server")
 class RejoinTest {
   private static final long FAST = 1L << 32;
   private static final int KEYS = 300;
 
-  /** A server of either kind that is to be promoted. */
+  /** The Redis or Millrace server to be promoted. */
   private record Successor(Peer peer, Runnable end) implements AutoCloseable {
     static Successor of(String kind) {
       if (kind.equals("redis")) {
@@ -95,7 +98,7 @@ class RejoinTest {
 
       List<Path> cuts = cuts(old);
       assertThat(cuts).hasSize(1);
-      // The master may have named the database again, when its replica was gone.
+      // The master may have emitted another SELECT after its replica disconnected.
       String kept = Files.readString(cuts.getFirst(), StandardCharsets.ISO_8859_1);
       assertThat(kept.replace("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "")).isEqualTo(lost(3));
 
@@ -109,7 +112,7 @@ class RejoinTest {
     }
   }
 
-  /** Has a new replica of an old master promoted, which misses the last writes. */
+  /** Syncs a replica, breaks its link so that it misses the given writes, then promotes it. */
   private static void promoteWithout(Peer old, SlowLink link, Peer next, Runnable missed) {
     next.follow(link.port());
     Followers.awaitOffset(old, next);
@@ -179,7 +182,7 @@ class RejoinTest {
       Followers.awaitEqual(first, chained, third);
       promoteWithout(first, link, second, () -> write(first, "lost", 5));
       Followers.awaitEqual(first, chained, third);
-      // It was ahead of its promoted sibling.
+      // The third server is ahead of the promoted replica.
       third.follow(second.port());
       Followers.awaitEqual(second, third);
       assertThat(second.infoNumber("stats", "sync_full")).as(() -> resyncs(second)).isZero();
@@ -193,7 +196,7 @@ class RejoinTest {
       long copies = third.infoNumber("stats", "sync_full");
       long copiesOfFirst = first.infoNumber("stats", "sync_full");
 
-      // And with it its own replica, which has what is given up too.
+      // Its sub-replica also has the discarded writes and must roll back too.
       first.follow(third.port());
       Followers.awaitEqual(third, first, chained);
       assertThat(third.infoNumber("stats", "sync_full")).as(() -> resyncs(third)).isEqualTo(copies);
@@ -204,7 +207,9 @@ class RejoinTest {
     }
   }
 
-  /** A base taken after the fork leaves the one before, unless the retention size forbids it. */
+  /**
+   * A rewrite after the divergence point retains the previous base if aof-retention-size allows.
+   */
   @ParameterizedTest
   @CsvSource({"1gb,0,", "0,1,no base from before the divergence point is retained"})
   @Tag("long")

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Millrace as a replica: of a stock redis-server, of another Millrace, and in between. */
+/** Tests Millrace as a replica of stock Redis, of another Millrace, and within a chain. */
 @Timeout(180)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")
 class ReplicaTest {
   private static final String[] DEBUG = {"--enable-debug-command", "yes"};
@@ -108,7 +108,7 @@ class ReplicaTest {
       assertThat(RespClient.render(role.get(0))).contains("slave");
       assertThat(role.get(2)).isEqualTo((long) master.port());
       assertThat(RespClient.render(role.get(3))).contains("connected");
-      // Absent for clients at its time, and gone when the master says so.
+      // The key is hidden from clients once it expires, and deleted when the master sends DEL.
       await()
           .atMost(Duration.ofSeconds(10))
           .until(() -> client.text("GET", "brief").equals("(nil)"));
@@ -184,7 +184,7 @@ class ReplicaTest {
     }
   }
 
-  /** A later master may know commands that we do not, and what they wrote would be missing. */
+  /** A newer master may send unknown commands; skipping them would lose writes. */
   @ParameterizedTest
   @ValueSource(strings = {"0", "60"})
   @Tag("long")
@@ -286,7 +286,7 @@ class ReplicaTest {
       } else {
         replica.kill();
       }
-      // Goes on in the database that was selected: the master's stream does not say it again.
+      // The replica must remember the selected database: the master does not repeat SELECT.
       master.client().text("SET", "while", "away");
       replica.restart();
       Followers.awaitEqual(master, replica);
@@ -340,7 +340,7 @@ class ReplicaTest {
       assertThat(second.infoNumber("stats", "sync_full")).isZero();
       assertThat(second.infoNumber("stats", "sync_partial_ok")).isEqualTo(2);
 
-      // And back again: its history is a part of the one it follows now.
+      // Fail back: the second server's history is a prefix of the new master's.
       first.client().text("REPLICAOF", "NO", "ONE");
       first.client().text("SET", "back", "again");
       long fullSyncs = first.infoNumber("stats", "sync_full");
@@ -360,7 +360,7 @@ class ReplicaTest {
       third.follow(first.port());
       Followers.awaitEqual(first, second);
       Followers.awaitEqual(first, third);
-      // Two promotions in a row, and nothing for the first server to log between them.
+      // Two promotions in a row, with no writes in between.
       second.client().text("REPLICAOF", "NO", "ONE");
       first.follow(second.port());
       third.follow(second.port());

@@ -14,14 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Servers of which each follows the one before it, over a link of its own that can fail: Millraces
- * ({@code M}) and stock Redises ({@code R}).
+ * A replication chain of Millrace ({@code M}) and stock Redis ({@code R}) servers. Each replicates
+ * from its predecessor over a separate link that tests can break.
  */
 final class ReplicationChain implements AutoCloseable {
   private static final long FAST = 1L << 32;
   private static final int COMPARED_BYTES = 1 << 20;
 
-  /** One server, and the link by which others follow it. */
+  /** A server and the link through which its replicas connect. */
   static final class Node implements AutoCloseable {
     final Peer server;
     final SlowLink link;
@@ -69,10 +69,11 @@ final class ReplicationChain implements AutoCloseable {
   private final List<Node> nodes = new ArrayList<>();
 
   /**
-   * Starts the servers and waits until all follow.
+   * Starts the servers and waits until all are in sync.
    *
-   * @param kinds a letter for each server, the master's first
-   * @param stockBacklog {@code repl-backlog-size} of the stock ones, which have no log
+   * @param kinds one letter per server, master first
+   * @param stockBacklog {@code repl-backlog-size} for the stock servers, which cannot resync from
+   *     disk
    */
   ReplicationChain(String kinds, String stockBacklog) {
     for (char kind : kinds.toCharArray()) {
@@ -100,7 +101,7 @@ final class ReplicationChain implements AutoCloseable {
     return RealRedis.start("--repl-backlog-size", backlog, "--enable-debug-command", "yes");
   }
 
-  /** Ends a Millrace, in order or by a kill, and starts it again as what it was. */
+  /** Shuts down or kills a Millrace server, then restarts it in the same role. */
   void restart(Node node, boolean inOrder) {
     int place = nodes.indexOf(node);
     if (place == 0) {
@@ -125,9 +126,9 @@ final class ReplicationChain implements AutoCloseable {
   }
 
   /**
-   * Makes the second one the master, which the old master follows, and the third follows that. The
-   * old master is kept from writing before, as by anybody who fails over by hand: what only it has,
-   * were it the end of an expired key or a PING, would part the histories.
+   * Promotes the second server. The old master becomes its replica, and the third server replicates
+   * from the old master. Writes are paused first, as in any manual failover: even an unreplicated
+   * expiry DEL or PING would make the histories diverge.
    */
   void promoteSecond() {
     Node old = head();
@@ -145,12 +146,12 @@ final class ReplicationChain implements AutoCloseable {
     nodes.add(1, old);
   }
 
-  /** How often a whole dataset was sent, over all servers. */
+  /** Returns the total number of full syncs across all servers. */
   long fullSyncs() {
     return nodes.stream().mapToLong(Node::fullSyncs).sum();
   }
 
-  /** What the servers have said of resyncs. */
+  /** Returns the server log lines about resyncs. */
   String resyncs() {
     StringBuilder said = new StringBuilder();
     for (Node node : nodes) {
@@ -163,7 +164,7 @@ final class ReplicationChain implements AutoCloseable {
     return said.toString();
   }
 
-  /** Waits until all stand at the same offset, and compares what they hold. */
+  /** Waits until all servers reach the same offset, then compares their datasets. */
   void awaitEqual() {
     awaitEqual(nodes);
   }
@@ -173,7 +174,7 @@ final class ReplicationChain implements AutoCloseable {
     Followers.awaitEqual(chain.getFirst().server, replicas);
   }
 
-  /** Compares the logs of all Millraces, byte by byte where they overlap (L1). */
+  /** Compares the overlapping ranges of all Millrace AOFs byte by byte (L1). */
   void compareLogs() throws IOException {
     Path first = null;
     for (Node node : nodes) {
@@ -185,7 +186,7 @@ final class ReplicationChain implements AutoCloseable {
           .atMost(Followers.PATIENCE)
           .until(() -> millrace.infoNumber("replication", "log_written_offset") >= offset);
       Path log = millrace.logDirectory();
-      // An expired key's DEL may have come meanwhile.
+      // A DEL for an expired key may have been appended since.
       assertThat(Segments.end(log)).isGreaterThanOrEqualTo(offset);
       if (first == null) {
         first = log;
@@ -195,7 +196,7 @@ final class ReplicationChain implements AutoCloseable {
     }
   }
 
-  /** A piece at a time: after many rounds a log is larger than this process's heap. */
+  /** Compares in chunks, because after many rounds an AOF exceeds the test's heap. */
   private static void compareLogs(Path one, Path other) throws IOException {
     long from =
         Math.max(

@@ -14,11 +14,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Rounds of writes and faults on chains of three servers: a link that fails at some byte and stays
- * away for a while, a restart, a kill, a promotion. After each the datasets are equal and no
- * dataset was sent whole, and at the end the logs are equal too.
+ * Runs rounds of writes and faults on three-server chains: a temporary link failure at a random
+ * byte, a restart, a kill or a promotion. After each round the datasets must match without a full
+ * sync. At the end the AOFs must match too.
  *
- * <p>Longer by {@code -Dmillrace.rounds=500}, with other faults by {@code
+ * <p>Run longer with {@code -Dmillrace.rounds=500}; vary the faults with {@code
  * -Dmillrace.rounds.seed=N}.
  */
 @Timeout(value = 12, unit = TimeUnit.HOURS)
@@ -31,7 +31,7 @@ class ReplicationRoundsTest {
   private static final String DEFAULT_BACKLOG = "1mb";
   private static final String AMPLE_BACKLOG = "512mb";
 
-  /** A replica that was away may have missed more than Redis's default backlog holds. */
+  /** Large enough for a disconnected replica to fall out of Redis's default backlog. */
   private static final int BYTES_MAX = 3 << 20;
 
   private final SplittableRandom random = new SplittableRandom(SEED);
@@ -55,7 +55,9 @@ class ReplicationRoundsTest {
     }
   }
 
-  /** What the same rounds cost where there is no log; with restarts it would be more. */
+  /**
+   * Baseline: counts the full syncs that stock Redis needs. Restarts, skipped here, would add more.
+   */
   @ParameterizedTest
   @ValueSource(strings = "RRR")
   void stockServersAloneShouldNeedFullSyncsInTheSameRounds(String kinds) {
@@ -94,7 +96,7 @@ class ReplicationRoundsTest {
         yield "a restart";
       }
       case 4 -> {
-        // The only one whose end nobody else's stream hangs on.
+        // Kill only the last server, because it has no replicas that depend on it.
         if (chain.last().isMillrace()) {
           chain.restart(chain.last(), false);
         }

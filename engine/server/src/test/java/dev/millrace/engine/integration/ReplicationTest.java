@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stock redis-server 7.0.15 replicas beside one Millrace. */
+/** Tests a Millrace master with stock redis-server 7.0.15 replicas. */
 @Timeout(180)
 @Tag("server")
 class ReplicationTest {
@@ -56,7 +56,7 @@ class ReplicationTest {
 
   @Test
   void l1_aReplyShouldNeverEnterAReplicasStream() throws IOException {
-    // The master's own PING is a part of the stream, and would come in the midst.
+    // Suppress the master's periodic PING, which would appear in the stream.
     try (LiveServer master = LiveServer.start("--repl-ping-replica-period", "3600")) {
       for (String command : List.of("PING", "GET k", "CLIENT REPLY ON", "NO SUCH")) {
         try (RawReplica replica = RawReplica.psync(master.port())) {
@@ -130,7 +130,7 @@ class ReplicationTest {
   @Test
   @Tag("long")
   void whoTakesTheDatasetAloneShouldNotShareOneThatWasCutBefore() throws Exception {
-    // Chunk by chunk, the snapshot takes seconds.
+    // Throttle the snapshot so that it takes seconds.
     try (InProcessServer master =
         InProcessServer.start("--appendonly", "yes", "--snapshot-max-rate", "4mb")) {
       Traffic.set(master.port(), "key", 6000, 1000, 6_000_000);

@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Whether two replies are the same in the sense a command's form asks for. */
+/** Compares two replies using the comparison mode that the command requires. */
 final class Replies {
-  /** How far apart two times may be that two servers took from their clocks. */
+  /** Tolerance when comparing timestamps from two servers. */
   private static final long CLOCK_MILLIS = 60_000;
 
   /**
-   * What XINFO tells about the tree that keeps a stream: each server has its own kind of tree, and
-   * the numbers after these names are about that.
+   * XINFO fields whose values are ignored, because they describe the stream's internal tree, which
+   * differs between the servers.
    */
   private static final List<String> OWN_STRUCTURE = List.of("radix-tree-keys", "radix-tree-nodes");
 
@@ -70,7 +70,7 @@ final class Replies {
     return item.startsWith("$") ? item.substring(1) : item;
   }
 
-  /** Every leaf in order, and the heads of what holds them. */
+  /** Returns all scalars and aggregate headers in order. */
   private List<String> flat() {
     List<String> items = new ArrayList<>();
     while (at < text.length()) {
@@ -79,7 +79,7 @@ final class Replies {
     return items;
   }
 
-  /** One reply with the elements of every array in it sorted. */
+  /** Reads one reply, sorting the elements of every aggregate. */
   private String sorted() {
     String head = item();
     if (head.isEmpty() || "*~>%".indexOf(head.charAt(0)) < 0 || head.startsWith("*-")) {
@@ -94,7 +94,7 @@ final class Replies {
     return head + elements;
   }
 
-  /** A leaf with its content, or the head of an aggregate. */
+  /** Reads a scalar with its content, or an aggregate header. */
   private String item() {
     int lineEnd = text.indexOf('\r', at);
     String line = text.substring(at, lineEnd);

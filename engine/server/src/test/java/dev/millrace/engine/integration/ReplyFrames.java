@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 
 /**
- * Cuts what a server sends into whole replies, without looking deeper than that takes.
+ * Splits server output into complete replies, parsing only the framing.
  *
  * <p>Owned by: the test's thread.
  */

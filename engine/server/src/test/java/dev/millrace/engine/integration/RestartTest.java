@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server finds when it starts on a directory that was used before. */
+/** Tests startup on an existing data directory. */
 @Timeout(120)
 @Tag("server")
 class RestartTest {
@@ -78,10 +78,10 @@ class RestartTest {
       assertThat(server.offset()).isEqualTo(offset);
       assertThat(server.log()).contains("keys from the base and 2 commands");
       try (Stream<Path> files = Files.list(server.logDirectory())) {
-        // The one before it stays for a while, for a server that has to go back there.
+        // The previous base is retained for a while, in case of a rollback.
         assertThat(files.filter(file -> file.toString().endsWith(".rdb"))).hasSize(2);
       }
-      // A base taken before anything was written since the restart has no new segment of its own.
+      // With no writes since the restart, a rewrite does not start a new segment.
       takeBase(server);
       takeBase(server);
       assertThat(server.digest()).isEqualTo(digest);
@@ -214,7 +214,7 @@ class RestartTest {
     client.text("BGSAVE");
     eventually(() -> server.infoNumber("persistence", "current_save_keys_processed") > 0);
     client.text("FLUSHALL");
-    // Whatever becomes of the save under way, one of no keys follows. INFO does not show it.
+    // An empty save always follows the one in progress. INFO does not report it.
     eventually(() -> Files.size(server.directory().resolve("dump.rdb")) < 1000);
     server.kill();
     server.restart();
@@ -327,7 +327,7 @@ class RestartTest {
       String digest = server.digest();
       server.stop();
 
-      // Redis truncates and appends: it gets a copy.
+      // Give Redis a copy, because it truncates and appends to the files.
       Path copy = Files.createDirectory(directory.resolve("copy"));
       copy(server.logDirectory(), copy.resolve("appendonlydir"));
       String[] stock = {"--appendonly", "yes", "--enable-debug-command", "yes"};

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** MILLRACE RESYNCS: what the ledger tells of replicas that asked. */
+/** Tests MILLRACE RESYNCS, which reports the sync requests recorded in the ledger. */
 @Timeout(120)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")
 class ResyncAuditTest {
   @TempDir Path directory;
@@ -87,7 +87,7 @@ class ResyncAuditTest {
       assertThat(answer(master, id, between)).isEqualTo("CONTINUE");
       assertThat(answer(master, id, between + 3)).isEqualTo("FULLRESYNC");
       assertThat(newest(client)).containsEntry("rule", "within-command");
-      // From the log, when it is long gone from memory.
+      // Push the offset out of the backlog, so that it is looked up in the AOF.
       for (int i = 0; i < 200; i++) {
         client.text("SET", "k" + i, "v".repeat(20_000));
       }
@@ -136,7 +136,7 @@ class ResyncAuditTest {
         assertThat(Long.parseLong(newest(client).get("microseconds"))).isPositive();
         id = master.infoField("replication", "master_replid");
       }
-      // From the log: it is long gone from memory.
+      // Push the offset out of the backlog, so that the resync is served from the AOF.
       for (int i = 0; i < 200; i++) {
         client.text("SET", "k" + i, "v".repeat(20_000));
       }
@@ -157,7 +157,7 @@ class ResyncAuditTest {
       }
       assertThat(master.infoField("replication", "last_resync_result"))
           .startsWith("outcome=from-log,rule=in-log,setting=repl-backlog-size,state=done,bytes=");
-      // Of a history nobody knows, and lost before it had everything.
+      // A replica with an unknown replication ID disconnects before its sync completes.
       try (RespClient replica = RespClient.connect(master.port())) {
         assertThat(replica.text("PSYNC", "f".repeat(40), "11")).startsWith("FULLRESYNC");
       }

@@ -13,10 +13,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A client's pipeline, and how it reads and ends. The indices 0 to 15 give every ending with every
- * order of size. Each write is a transaction that also counts itself in {@link #STEPS_KEY}.
+ * A seeded client pipeline, including how the client reads replies and disconnects. Indices 0 to 15
+ * cover every combination of ending and size. Each write is a transaction that also increments
+ * {@link #STEPS_KEY}.
  *
- * @param writesMax it stops before it would write more often
+ * @param writesMax maximum number of writes; the pipeline stops before exceeding it
  */
 record SeededPipeline(long seed, int index, int writesMax) {
   static final String STEPS_KEY = "steps";
@@ -24,7 +25,7 @@ record SeededPipeline(long seed, int index, int writesMax) {
   /** The first index with the largest size. */
   static final int FIRST_LARGE = 12;
 
-  /** The last is more than the server buffers as replies, with more requests than sockets hold. */
+  /** The largest size overflows both the server's reply buffer and the socket's request buffers. */
   private static final int[] STEPS_MAX = {3, 100, 2_000, 24_000};
 
   private static final String BIG_KEY = "k".repeat(2_000);
@@ -62,7 +63,7 @@ record SeededPipeline(long seed, int index, int writesMax) {
     this(seed, index, Integer.MAX_VALUE);
   }
 
-  /** The same pipeline up to that many writes. */
+  /** Returns the same pipeline, limited to the given number of writes. */
   SeededPipeline firstSteps(int writes) {
     return new SeededPipeline(seed, index, writes);
   }
@@ -79,7 +80,7 @@ record SeededPipeline(long seed, int index, int writesMax) {
   Received converse(Socket socket, Ending ending) throws Exception {
     socket.setSoTimeout(PATIENCE_MILLIS);
     SplittableRandom random = new SplittableRandom(seed + index);
-    // Most of the largest pipelines are written whole before the first read, as redis-py does.
+    // Most of the largest pipelines are sent in full before the first read, as redis-py does.
     Reading reading =
         index >= FIRST_LARGE && random.nextInt(4) > 0
             ? Reading.AFTER_WRITING
@@ -118,8 +119,8 @@ record SeededPipeline(long seed, int index, int writesMax) {
     OutputStream out =
         new BufferedOutputStream(socket.getOutputStream(), random.nextInt(1_000, 100_000));
     int steps = random.nextInt(stepsMax() * 7 / 8, stepsMax() + 1);
-    // The end of the input cancels a blocked command, and Redis 8.8 never reports a protocol
-    // error that it has read together with one.
+    // Block only with QUIT: EOF cancels a blocked command, and Redis 8.8 never reports a protocol
+    // error received in the same read as a blocking command.
     boolean mayBlock = ending() == Ending.QUIT;
     int writes = 0;
     for (int step = 0; step < steps; step++) {

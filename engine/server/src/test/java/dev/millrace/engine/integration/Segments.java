@@ -12,27 +12,27 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The segment files of a log, as a test finds them on disk. */
+/** Test helpers for reading AOF segment files. */
 final class Segments {
   private static final String PREFIX = "stream-";
   private static final String SUFFIX = ".aof";
 
   private Segments() {}
 
-  /** Their files, oldest first. */
+  /** Returns the segment files, oldest first. */
   static List<Path> of(Path logDirectory) throws IOException {
     try (Stream<Path> files = Files.list(logDirectory)) {
       return files.filter(file -> name(file).startsWith(PREFIX)).sorted().toList();
     }
   }
 
-  /** Replication offset of a segment's first byte, as its name says. */
+  /** Returns the replication offset of a segment's first byte, parsed from its file name. */
   static long start(Path segment) {
     String name = name(segment);
     return Long.parseLong(name.substring(PREFIX.length(), name.length() - SUFFIX.length()));
   }
 
-  /** The bytes of all of them, one after the other. */
+  /** Returns the concatenated contents of all segments. */
   static byte[] bytes(Path logDirectory) throws IOException {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (Path segment : of(logDirectory)) {
@@ -47,7 +47,7 @@ final class Segments {
     return start(last) + Files.size(last);
   }
 
-  /** All bytes from an offset on that is not before the first, without holding them. */
+  /** Streams the AOF from the given offset, which must not precede the first segment. */
   static InputStream from(long offset, Path logDirectory) throws IOException {
     List<InputStream> files = new ArrayList<>();
     List<Path> segments = of(logDirectory);

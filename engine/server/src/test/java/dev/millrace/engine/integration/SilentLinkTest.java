@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A link that carries nothing any more and is not closed: both ends find out by {@code
- * repl-timeout}, let go of what they held for it, and go on by a partial resync.
+ * Tests a link that stays open but delivers nothing. Both ends must detect it through {@code
+ * repl-timeout}, release the connection's resources and recover with a partial resync.
  */
 @Timeout(180)
 @Tag("server")
@@ -31,7 +31,7 @@ class SilentLinkTest {
   private static final long FAST = 1L << 32;
   private static final int TIMEOUT_SECONDS = 4;
 
-  /** What a loaded machine may add to the second that the specification allows. */
+  /** Slack for a loaded machine, on top of the one second that the specification allows. */
   private static final int GRACE_SECONDS = 3;
 
   private static final String[] TIMEOUT = {
@@ -63,7 +63,7 @@ class SilentLinkTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
-      // One more is open for a moment whenever the replica's position is saved.
+      // Poll, because saving the replica's position briefly opens another descriptor.
       await().until(() -> descriptors(master) <= descriptors);
     }
   }
@@ -185,7 +185,7 @@ class SilentLinkTest {
       await().atMost(Followers.PATIENCE).until(() -> master.asked().contains("PING"));
       master.then(ScriptedMaster.Link::stay);
       replica.client().text("CONFIG", "SET", "repl-timeout", "1");
-      // It asks again, long before the minute that was set when it connected.
+      // The replica reconnects well before the original 60-second timeout.
       awaitWithin(() -> master.asked().stream().filter("PING"::equals).count() == 2);
     }
   }

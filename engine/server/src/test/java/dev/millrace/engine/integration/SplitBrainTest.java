@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Two masters of one history: after a cut, and after a long pause of the first one. Longer by
- * {@code -Dmillrace.pauseSeconds=60}.
+ * Tests split brain after a network partition and after a long pause of the old master. Lengthen
+ * the pause with {@code -Dmillrace.pauseSeconds=60}.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("server")
@@ -46,7 +46,7 @@ class SplitBrainTest {
       other.follow(link.port());
       Followers.awaitAttached(old, 1);
       write(old.client(), "before", 100);
-      // What the one that will be promoted has confirmed must outlive the other's history.
+      // Writes acknowledged by the replica must survive its promotion.
       assertThat(old.client().call("WAIT", "1", "10000")).isEqualTo(1L);
 
       link.failAfter(0);
@@ -57,12 +57,12 @@ class SplitBrainTest {
 
       awaitFollowing(old, other);
       assertThat(old.digest()).isEqualTo(other.digest());
-      // The old one went back to where they parted, and asked for what follows there.
+      // The old master rolled back to the divergence point and partially resynced from there.
       assertThat(other.infoNumber("stats", "sync_full")).isZero();
       assertThat(other.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
       assertThat(count(other.client(), "before", 100)).isEqualTo(100);
       assertThat(count(other.client(), "new", ON_BOTH)).isEqualTo(ON_BOTH);
-      // Written to the one that lost, and acknowledged by it alone: lost, and counted here.
+      // Writes acknowledged only by the old master are lost.
       assertThat(count(old.client(), "old", ON_BOTH)).isZero();
     }
   }
@@ -129,7 +129,7 @@ class SplitBrainTest {
     }
   }
 
-  /** Writes one by one, and notes when each was acknowledged. */
+  /** Writes sequentially and records the time of each acknowledgement. */
   private static void writeUntil(int port, AtomicBoolean ending, List<Long> acknowledged) {
     try (RespClient client = RespClient.connect(port)) {
       while (!ending.get()) {
@@ -168,7 +168,7 @@ class SplitBrainTest {
                 .containsEntry("slave_repl_offset", Long.toString(master.offset())));
   }
 
-  /** A server of either kind. */
+  /** A Millrace or stock Redis server. */
   private static final class AutoCloseablePeer implements AutoCloseable {
     private final Peer peer;
     private final AutoCloseable server;

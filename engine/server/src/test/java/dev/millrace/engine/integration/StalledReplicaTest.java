@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A replica that has stopped reading is disconnected while much is still to be sent to it. */
+/** Tests disconnecting a replica that has stopped reading and has a lot of pending output. */
 @Timeout(120)
 @Tag("server")
 class StalledReplicaTest {
   private static final int RECEIVE_BUFFER_BYTES = 4096;
 
-  /** More than a socket and a connection's queue hold. */
+  /** Exceeds the socket buffer plus the connection's output queue. */
   private static final int BYTES = 8_000_000;
 
   private final byte[] value = new byte[BYTES];

@@ -32,7 +32,7 @@ import redis.clients.jedis.Response;
 import redis.clients.jedis.Transaction;
 import redis.clients.jedis.params.SetParams;
 
-/** Clients that people use, unchanged: they find nothing to complain about. */
+/** Smoke tests with popular, unmodified client libraries and tools. */
 @Timeout(300)
 @Tag("server")
 class StockClientsTest {
@@ -52,7 +52,7 @@ class StockClientsTest {
     server.close();
   }
 
-  /** What a library sends by itself at each connect is no error in the server's eyes. */
+  /** Asserts that the library identified itself and that its handshake caused no error replies. */
   private void assertGreetedBy(String library) {
     assertThat(server.client().text("CLIENT", "LIST")).contains("lib-name=" + library);
     assertThat(server.client().text("INFO", "everything"))
@@ -166,7 +166,7 @@ class StockClientsTest {
   @Test
   @Tag("long")
   void redisPyShouldWork() throws Exception {
-    // Debian's own Python sees Debian's own python3-redis, whatever else is first on the path.
+    // Use Debian's Python, which has python3-redis, regardless of PATH.
     String python = "/usr/bin/python3";
     Program script =
         Program.run(directory, python, script("redis_py.py"), Integer.toString(server.port()));
@@ -185,7 +185,7 @@ class StockClientsTest {
     assertThat(node("bullmq", BULLMQ, IOREDIS)).contains("is content");
   }
 
-  /** Runs a script of that name by Node, with packages installed once under {@code target}. */
+  /** Runs the named script with Node. Packages are installed once under {@code target}. */
   private String node(String name, String... packages) throws Exception {
     String npm = Program.require("npm").toString();
     String node = Program.require("node").toString();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The bytes themselves: what is in the segments, and what goes to a replica. */
+/** Byte-level tests of the replication stream, in the segments and as sent to replicas. */
 @Timeout(120)
 @Tag("server")
 class StreamTest {
@@ -41,7 +41,7 @@ class StreamTest {
       writeOneOfEach(master.client());
       await()
           .until(() -> master.info("replication").toString().split("source=backlog").length == 3);
-      // The far one is fed from files for a while, by other code than the near one.
+      // Slow down one replica so that it is served from disk, which is a different code path.
       link.speed(1 << 20);
       Traffic.set(master.port(), "filler", 100, 20_000, 24 << 20);
       long ahead = master.offset();
@@ -142,7 +142,7 @@ class StreamTest {
             new String(replica.stream(), StandardCharsets.ISO_8859_1).contains("\r\nPING\r\n"));
   }
 
-  /** The offset up to which all have everything, or -1 while one has not. */
+  /** Returns the master's offset if the AOF and all replicas have reached it, otherwise -1. */
   private static long settledOffset(Peer master, RawReplica... replicas) {
     long offset = master.offset();
     if (master.infoNumber("replication", "log_written_offset") < offset) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas that keep a cache: they begin with no keys, and get the stream from then on. */
+/** Tests {@code repl-sync-less}: a cache replica starts empty and receives only new writes. */
 @Timeout(180)
 @Tag("server")
 class SyncLessTest {
@@ -55,7 +55,7 @@ class SyncLessTest {
       assertThat(cache.text("DBSIZE")).isEqualTo("3");
       assertThat(replica.infoNumber("replication", "repl_sync_less_failed_commands")).isEqualTo(4);
 
-      // It is a replica like any other: what it misses later it gets from the log.
+      // Like any replica, it partially resyncs after a disconnect.
       client.text("CLIENT", "KILL", "TYPE", "replica");
       client.text("SET", "after", "cut");
       awaitLevel(master, replica);
@@ -65,7 +65,7 @@ class SyncLessTest {
       assertThat(master.infoNumber("replication", "repl_bytes_from_base")).isZero();
       assertThat(master.client().call("WAIT", "1", "10000")).isEqualTo(1L);
 
-      // And begins where its log ends when it is started again.
+      // After a restart it resumes from the end of its AOF.
       replica.stop();
       client.text("SET", "while", "away");
       replica.restart();
@@ -114,7 +114,7 @@ class SyncLessTest {
     }
   }
 
-  /** Its log is the master's without the dataset, and goes on only when it has begun anew. */
+  /** Its AOF has the master's stream but not its dataset, and must be recreated on promotion. */
   @Test
   void aPromotedOneShouldNotEndBeforeItsLogHoldsWhatWasWrittenToIt() {
     try (InProcessServer master = InProcessServer.start();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The stream over TLS, where no {@code sendfile} is possible: the same bytes all the same. */
+/** Tests that replication over TLS, which cannot use {@code sendfile}, delivers the same bytes. */
 @Timeout(180)
 @Tag("server")
 class TlsReplicationTest {
@@ -58,7 +58,7 @@ class TlsReplicationTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.info("replication").get("slave0")).contains("port=" + replicaPort + ",");
 
-      // More than memory holds is written while the replica is away: it comes from segments.
+      // Overflow the backlog while the replica is disconnected, so that it resyncs from disk.
       link.failAfter(0);
       Traffic.set(master.port(), "SECRET-KEY", 300, 10_000, 6_000_000);
       link.mend();

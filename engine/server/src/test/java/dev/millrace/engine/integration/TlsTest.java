@@ -47,7 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients that come by TLS: who gets in, who does not, and what is held for whom. */
+/** Tests TLS clients: authentication, certificate handling and memory use per connection. */
 @Timeout(120)
 @Tag("server")
 class TlsTest {
@@ -280,7 +280,7 @@ class TlsTest {
     }
   }
 
-  /** In TLS 1.3 a client learns only by its first read that it was refused. */
+  /** In TLS 1.3, a client sees that it was rejected only on its first read. */
   private String ping(@Nullable X509Bundle shown) throws Exception {
     try (SSLSocket socket = certificates.connect(port, shown)) {
       socket.getOutputStream().write("PING\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -360,7 +360,7 @@ class TlsTest {
 
       certificates.write("server", certificates.issue("renewed", 10));
       assertThat(server.client().text("CONFIG", "SET", "tls-cert-file", file)).isEqualTo("OK");
-      // The authority lasts for a day.
+      // The CA certificate is valid for one day.
       assertThat(server.infoNumber("server", "tls_cert_expires_in_seconds")).isBetween(1L, day);
 
       certificates.write("server", certificates.issue("old", -2));
@@ -424,14 +424,14 @@ class TlsTest {
           stalled.add(socket);
           socket.getOutputStream().write(beginning);
         }
-        // Whoever comes after them gets in, when all before were read.
+        // A later client still connects; by then the earlier input has been read.
         assertThat(ping(client)).isEqualTo("+PONG");
         assertThat((heldBytes() - before) / (STALLED / beginnings.size()))
             .as("held for each that sent %d bytes", beginning.length)
             .isLessThan(STALLED_BYTES_MAX);
       }
       assertThat(server.infoNumber("clients", "connected_clients")).isEqualTo(1);
-      // When its time is over it is told so, and the connection ends.
+      // On handshake timeout, the server sends an alert and closes the connection.
       assertThat(stalled.getFirst().getInputStream().readAllBytes()).hasSizeLessThan(100);
     } finally {
       for (Socket socket : stalled) {
@@ -440,13 +440,13 @@ class TlsTest {
     }
   }
 
-  /** On the heap; the buffers outside it have a fixed size, and an incomplete record fills one. */
+  /** Returns heap usage. Off-heap buffers have a fixed size; an incomplete record occupies one. */
   private static long heldBytes() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
-  /** Nearly two whole records of a greeting of 32 KB. */
+  /** Returns a 32 KB ClientHello in two records, with the last byte missing. */
   private static byte[] longestUnfinished() {
     ByteBuffer bytes = ByteBuffer.allocate(2 * (5 + RECORD_BYTES) - 1);
     byte[] record = {22, 3, 1, RECORD_BYTES >> 8, 0};

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What MULTI queues while memory is full, beside Redis. */
+/** Compares MULTI with Redis when {@code maxmemory} is exceeded. */
 @Timeout(60)
 @Tag("server")
 class TransactionOutOfMemoryTest {

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Transactions on a server whose state changes while they are queued. */
+/** Tests server state changes between MULTI and EXEC. */
 @Timeout(60)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")
 class TransactionStateTest {
   @TempDir Path directory;

@@ -28,11 +28,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What can happen while segments are being sent: the link breaks at any byte, the master dies, a
- * segment vanishes or is cut short under the sender.
+ * Tests faults during segment transfer: the link breaks at any byte, the master dies, or the
+ * segment is deleted or truncated.
  *
- * <p>Longer by {@code -Dmillrace.cuts=1000} and {@code -Dmillrace.kills=100}, with other faults by
- * {@code -Dmillrace.cuts.seed=N}.
+ * <p>Run longer with {@code -Dmillrace.cuts=1000} and {@code -Dmillrace.kills=100}; vary the faults
+ * with {@code -Dmillrace.cuts.seed=N}.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("server")
@@ -76,7 +76,7 @@ class TransferFaultsTest {
           assertThat(Arrays.equals(sent, 0, sent.length, log, at, cut))
               .as("the bytes from %d to %d, seed %d", at, cut, SEED)
               .isTrue();
-          // From there a replica asks: what it has of the next one is of no use to it.
+          // A replica discards a partial command and resumes after the last complete one.
           at += (int) commands.wholeUnitsEnd(MemorySegment.ofArray(sent));
         }
       }
@@ -145,7 +145,7 @@ class TransferFaultsTest {
   @Test
   @Tag("long")
   void aSegmentCutShortWhileItIsSentShouldEndTheTransferAtOnceAndNotSpin() throws Exception {
-    // One segment larger than what the sockets hold, so that the sender is in its midst.
+    // The segment exceeds the socket buffers, so it is truncated in mid-transfer.
     try (LiveServer master =
         LiveServer.start(
             "--repl-backlog-size",
@@ -177,14 +177,14 @@ class TransferFaultsTest {
         awaitNoTransfers(master);
         long idleFrom = processorTicks(master);
         Thread.sleep(1000);
-        // Of 100 ticks a second; what a sender that spins would take is all of them.
+        // A spinning sender would use all 100 ticks per second.
         assertThat(processorTicks(master) - idleFrom).isLessThan(50);
       }
       assertThat(master.client().text("PING")).isEqualTo("PONG");
     }
   }
 
-  /** Each place where a segment ends, and the bytes around it. */
+  /** Returns the offset of each segment boundary and the offsets on either side. */
   private static TreeSet<Integer> edges(Path logDirectory, int end) throws IOException {
     TreeSet<Integer> cuts = new TreeSet<>();
     for (Path segment : Segments.of(logDirectory)) {
@@ -208,8 +208,8 @@ class TransferFaultsTest {
   }
 
   /**
-   * Processor time in ticks of 10 ms of all its threads but the compilers, which go on for a while
-   * after any load.
+   * Returns the server's CPU time in 10 ms ticks. Excludes JIT compiler threads, which stay busy
+   * for a while after load.
    */
   private static long processorTicks(LiveServer server) throws IOException {
     Path all = Path.of("/proc/" + server.processId() + "/task");
@@ -233,7 +233,7 @@ class TransferFaultsTest {
       if (Files.exists(thread)) {
         throw e;
       }
-      return ""; // it has ended
+      return ""; // the thread has exited
     }
   }
 }

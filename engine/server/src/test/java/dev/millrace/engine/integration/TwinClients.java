@@ -19,9 +19,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * Connections in pairs, one to each of two servers, that send both the same random commands in
- * pipelines and compare every reply. Of the pairs every second speaks RESP3; they take turns, each
- * after all replies to the one before, so that both servers see one order.
+ * Pipelines the same random commands to two servers over pairs of connections, and compares every
+ * reply. Half of the pairs use RESP3. Only one pair has commands in flight at a time, so both
+ * servers see the same order.
  *
  * <p>Owned by: the test's thread.
  */
@@ -37,7 +37,7 @@ final class TwinClients implements AutoCloseable {
   private static final int SHOWN_BEFORE = 60;
   private static final int TIMEOUT_MILLIS = 60_000;
 
-  /** With this many the run goes on after a difference, to find others: for work on the server. */
+  /** Number of differences to tolerate before failing. Raise it to find several in one run. */
   private static final int TOLERATED = Integer.getInteger("millrace.differential.tolerated", 0);
 
   private record Step(List<Object> command, byte[] bytes, Comparison comparison) {}
@@ -77,7 +77,7 @@ final class TwinClients implements AutoCloseable {
   private final Map<String, String> differences = new LinkedHashMap<>();
 
   /**
-   * @param scripts whether commands are to come from scripts too
+   * @param scripts whether to also run commands from scripts
    */
   TwinClients(
       int ours, int theirs, CommandGrammar grammar, SplittableRandom random, boolean scripts)
@@ -99,7 +99,7 @@ final class TwinClients implements AutoCloseable {
     }
   }
 
-  /** Sends so many commands and compares the replies. */
+  /** Sends the given number of commands and compares the replies. */
   void run(long commands) throws IOException {
     for (long left = commands; left > 0; left -= PIPELINE) {
       Pair pair = pairs.get(random.nextInt(PAIRS));
@@ -128,7 +128,7 @@ final class TwinClients implements AutoCloseable {
     }
   }
 
-  /** Asks how the key that a command was about is kept now. */
+  /** Adds an OBJECT ENCODING step for the command's key. */
   private static void addEncoding(List<Object> command, List<Step> steps) {
     command.stream()
         .skip(1)

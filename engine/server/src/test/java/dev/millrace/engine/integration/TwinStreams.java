@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What Millrace and redis-server send to a replica for the same commands.
+ * Captures the replication streams of Millrace and redis-server for the same commands.
  *
  * <p>Owned by: the test's thread.
  */
@@ -27,17 +27,17 @@ final class TwinStreams implements AutoCloseable {
     real = RawReplica.psync(talk.real().port());
   }
 
-  /** Ends the conversation; the streams follow. */
+  /** Writes the end marker to both streams. */
   void end() {
     talk.say(0, "SET", "marker", MARKER);
   }
 
-  /** Our stream's commands up to its end, each with blanks between its words. */
+  /** Returns the commands in Millrace's stream, with arguments separated by spaces. */
   List<String> ours() {
     return commands(ours);
   }
 
-  /** As {@link #ours}, of redis-server's stream. */
+  /** Like {@link #ours}, for redis-server's stream. */
   List<String> real() {
     return commands(real);
   }

@@ -37,9 +37,9 @@ import redis.clients.jedis.params.XAddParams;
 import redis.clients.jedis.params.XReadGroupParams;
 import redis.clients.jedis.resps.StreamEntry;
 
-/** Jedis and Lettuce, unchanged, over every type of value: what they parse is what was meant. */
+/** Tests that unmodified Jedis and Lettuce correctly parse the replies for every data type. */
 @Timeout(120)
-@SuppressWarnings({"deprecation", "unchecked"}) // old calls are what old programs make
+@SuppressWarnings({"deprecation", "unchecked"}) // existing applications use deprecated calls
 @Tag("server")
 @Tag("long")
 class TypesByStockClientsTest {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A master or an AOF of a later Redis has a command that this server cannot execute. */
+/** Tests unsupported commands that come from a newer Redis master or its AOF. */
 @Timeout(60)
 @Tag("server")
 class UnsupportedCommandTest {
@@ -115,7 +115,7 @@ class UnsupportedCommandTest {
   void aFullSyncWithAnUnsupportedTypeShouldNameItAndKeepTheDataset() {
     ByteArrayOutputStream rdb = new ByteArrayOutputStream();
     rdb.writeBytes("REDIS0014".getBytes(StandardCharsets.US_ASCII));
-    // An array of Redis 8.8 under the key "k", the end mark, and no checksum.
+    // A Redis 8.8 array under the key "k", the EOF opcode, and a zero checksum.
     rdb.writeBytes(new byte[] {28, 1, 'k', 0, 0, (byte) 0xff, 0, 0, 0, 0, 0, 0, 0, 0});
     ScriptedMaster.Script[] attempts = new ScriptedMaster.Script[100];
     Arrays.fill(attempts, ScriptedMaster.fullSync(ID, START, rdb.toByteArray()));

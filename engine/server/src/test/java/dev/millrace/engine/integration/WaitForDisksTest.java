@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** WAITAOF, which Redis has since 7.2: what was written is on disks, and not only in memories. */
+/** Tests WAITAOF (Redis 7.2), which waits until writes are fsynced. */
 @Timeout(120)
 @Tag("server")
 class WaitForDisksTest {

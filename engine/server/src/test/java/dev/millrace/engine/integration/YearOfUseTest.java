@@ -21,11 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What a year does to a server, day after day: a write for every second, large values replaced by
- * others of other lengths, a stock replica that is away for the day and comes back, a new base.
- * Nothing that the process or its directory takes may grow by that.
+ * Soak test for leaks. Each simulated day has one write per second, large values overwritten with
+ * different lengths, a stock replica that is offline all day and then resyncs, and an AOF rewrite.
+ * Process resources and disk usage must not grow.
  *
- * <p>A whole year by {@code -Dmillrace.days=365}.
+ * <p>Run a full year with {@code -Dmillrace.days=365}.
  */
 @Timeout(value = 12, unit = TimeUnit.HOURS)
 @Tag("server")
@@ -42,7 +42,7 @@ class YearOfUseTest {
     "--repl-backlog-size", "1mb", "--aof-segment-size", "8mb", "--aof-retention-size", "96mb"
   };
 
-  /** What the server takes at the end of a day. */
+  /** The server's resource usage at the end of a day. */
   private record Footprint(
       int day, long residentBytes, long mappings, long descriptors, long threads, long diskBytes) {}
 
@@ -71,7 +71,7 @@ class YearOfUseTest {
     assertFlat("disk", days, Footprint::diskBytes, 24 * MEGABYTE);
   }
 
-  /** The last third of the days is held against the one before it. */
+  /** Compares the peak of the last third of the days with that of the middle third. */
   private static void assertFlat(
       String what, List<Footprint> days, ToLongFunction<Footprint> figure, long spare) {
     int third = days.size() / 3;
@@ -84,7 +84,7 @@ class YearOfUseTest {
     int valueBytes = 20;
     Traffic.set(port, "second", 1000, valueBytes, (long) SECONDS * valueBytes);
     for (int i = 0; i < LARGE_VALUES; i++) {
-      // Every length is there every day, each under another key.
+      // The same set of lengths is written every day, rotated across the keys.
       int bytes = LARGE_BYTES_MIN + (i + day * 37) % LARGE_VALUES * LARGE_BYTES_STEP;
       Traffic.set(port, "large:" + i, 1, bytes, bytes);
     }
@@ -120,7 +120,7 @@ class YearOfUseTest {
     }
   }
 
-  /** What the files take on the disk: the ledger's are mostly holes. */
+  /** Returns allocated disk space rather than file size, because the ledger's files are sparse. */
   private static long bytesIn(Path directory) {
     String said =
         Program.run(directory, "du", "-s", "--block-size=1", ".").outputOfSuccess().strip();

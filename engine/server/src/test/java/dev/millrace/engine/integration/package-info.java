@@ -1,4 +1,4 @@
-/** The whole server beside real peers: stock replicas, stock clients, and real kills. */
+/** Integration tests of the whole server with stock replicas, stock clients and process kills. */
 @NullMarked
 package dev.millrace.engine.integration;
 

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What clients take is counted, and bounded by the limits on output and on all of them. */
+/** Tests client memory accounting, output buffer limits and {@code maxmemory-clients}. */
 @Timeout(60)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")
 class ClientMemoryTest {
   private static final byte[] VALUE = new byte[200_000];
@@ -55,7 +55,7 @@ class ClientMemoryTest {
     return client;
   }
 
-  /** The heap of a server is small, and when it is full the process ends. */
+  /** The server's heap is small, and exhausting it terminates the process. */
   @Test
   void l7_oneCommandFillsNoHeapWithWhatTheServerRemembers() {
     Object[] many = new Object[(int) (Runtime.getRuntime().maxMemory() / 16 / 100) + 10];
@@ -121,7 +121,7 @@ class ClientMemoryTest {
           large.send("SET", "k", VALUE);
         }
       } catch (UncheckedIOException closedAlready) {
-        // The limit is passed before the last of them, and the server may be the quicker.
+        // The server may close the connection before the last command is sent.
       }
       await().until(() -> line(server, "large").isEmpty());
 
@@ -177,7 +177,7 @@ class ClientMemoryTest {
       long most = 0;
       for (int i = 0; i < 5000 && most + 4096 <= limit; i++) {
         client.text("SET", "key:" + i, "x");
-        // A long reply, which is gone when the next key is written.
+        // INFO has a large reply, which is released before the next write.
         most = usedMemory(client);
       }
       assertThat(most).isGreaterThan(limit - 4096);
@@ -203,8 +203,8 @@ class ClientMemoryTest {
         }
       }
 
-      // The requests of one read are 100 KB. The keys' old table may have counted when one was
-      // refused, and be gone by now.
+      // One read holds 100 KB of requests. The margin allows for the old hash table, which may have
+      // been freed since the rejection.
       assertThat(usedMemory(client)).isGreaterThan(limit - 40 * 1024);
     }
   }

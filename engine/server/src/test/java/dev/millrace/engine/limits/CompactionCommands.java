@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Random commands on values of every type and encoding. No reply depends on chance or on the order
- * of a hash table, so two servers that run them must give the same replies.
+ * Generates random commands for every type and encoding. Replies are deterministic and independent
+ * of hash table order, so two servers must give the same replies.
  */
 final class CompactionCommands {
   /** More members than a snapshot writes at once. */
@@ -156,7 +156,7 @@ final class CompactionCommands {
     };
   }
 
-  /** Also puts a value of another type under a key whose value may be halfway compacted. */
+  /** Generic key commands, which may replace a partially compacted value with another type. */
   private List<Object> wholeKey() {
     char kind = KINDS.charAt(random.nextInt(KINDS.length()));
     String key = key(kind);

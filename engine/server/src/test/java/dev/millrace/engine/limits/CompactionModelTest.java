@@ -36,9 +36,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random commands, snapshots and a compaction that moves every block take turns, and a twin that
- * never compacts is the oracle. The checked mode reports any use of an old address, and any leak.
- * Odd seeds keep their keys by hash slot, as a cluster node does.
+ * Interleaves random commands, snapshots and a compaction that moves every block. A second keyspace
+ * that never compacts is the oracle. Checked memory mode detects stale addresses and leaks. Odd
+ * seeds store keys by hash slot, as a cluster node does.
  */
 class CompactionModelTest {
   private static final int SNAPSHOTS = 3;
@@ -112,7 +112,7 @@ class CompactionModelTest {
 
     private void step() {
       both(commands.next());
-      // Few steps leave a value halfway for many commands; many complete passes.
+      // Short runs leave a value partially compacted across commands; long runs finish passes.
       for (int i = random.nextInt(random.nextInt(8) == 0 ? 800 : 4); i > 0; i--) {
         passes += compaction.step(1) ? 0 : 1;
       }
@@ -147,7 +147,7 @@ class CompactionModelTest {
           .isEqualTo(new Snapshot(twin.keyspace(), "twin").finish());
     }
 
-    /** Active expiry reads the tables of expiring keys and fields, which no command does. */
+    /** Exercises the key and field expiry tables, which only active expiry scans. */
     private static void expireAll(CommandRunner runner) {
       runner.advanceMillis(TimeUnit.HOURS.toMillis(1));
       runner.keyspace().expiryMode(ExpiryMode.DELETE);
@@ -177,7 +177,7 @@ class CompactionModelTest {
     }
   }
 
-  /** A snapshot into a file, whose walk the test advances. */
+  /** A snapshot to a file, advanced step by step by the test. */
   private final class Snapshot {
     private final CompletableFuture<SnapshotOutcome> ended = new CompletableFuture<>();
     private final Path path;
@@ -219,7 +219,7 @@ class CompactionModelTest {
       return walk.advance(1) || entries.isWritingValues();
     }
 
-    /** The digests of the file's parts, which take in expiries and consumer groups. */
+    /** Completes the snapshot and returns its digests, which cover TTLs and consumer groups. */
     Map<Integer, String> finish() throws Exception {
       while (!channel.hasRoom() || advance()) {
         assertThat(channel.hasFailed()).isFalse();

@@ -7,7 +7,7 @@ import dev.millrace.engine.net.ProcessMemory;
 import dev.millrace.engine.pipeline.Gatekeeper.Asked;
 import org.junit.jupiter.api.Test;
 
-/** A heap that fills with what clients have the server remember is kept from being full. */
+/** Tests the guard that prevents client state from exhausting the Java heap. */
 class HeapGuardTest {
   private static final long MAX = 1000;
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What must go to keep the dataset within its limit goes, and no other key with it. */
+/** Tests that eviction removes no more keys than necessary and that active defrag frees memory. */
 @Timeout(60)
 @Tag("server")
 class MemoryComesBackTest {

@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What is told of memory, for each thing that takes some. */
+/** Tests the memory usage reported for each component. */
 class MemoryFactsTest {
   private final DatasetFixture fixture = new DatasetFixture();
   private final Loading loading = new Loading();

@@ -20,7 +20,7 @@ class MemoryFollowsDataTest {
   private static final long SLAB_BYTES = 256 << 10;
   private static final String FILLER = "x".repeat(500);
 
-  /** Commands in which {@code #} is a number and {@code $} that number with a long text. */
+  /** Command templates: {@code #} is a number and {@code $} is that number plus long padding. */
   enum Kind {
     KEYS("SET k# $ EX 1000", "DEL k#"),
     KEYS_BY_SLOT("SET k# $", "DEL k#"),
@@ -98,7 +98,7 @@ class MemoryFollowsDataTest {
       }
       SlabAllocator memory = runner.memory();
       BlockMover mover = BlockMover.ofAllSlabs(memory);
-      // The first pass completes the growth of tables, which frees blocks.
+      // The first pass finishes pending rehashes, which frees blocks.
       compact(runner, BlockMover.ofSparseSlabs(memory));
 
       compact(runner, mover);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is refused and what is evicted over maxmemory, and what else that limit is for. */
+/** Tests OOM errors and eviction above maxmemory, and which memory counts towards the limit. */
 class MemoryGuardTest {
   private static final int KEYS = 1000;
   private static final Command WRITING =

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Clients that read late or have finished sending: they are served, bounded, and cost no keys. */
+/**
+ * Tests that slow readers and half-closed clients are served with bounded memory and cause no key
+ * eviction.
+ */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("server")
 class SlowClientsTest {
@@ -39,7 +42,9 @@ class SlowClientsTest {
   private static final int VALUE_BYTES = 30_000;
   private static final long REPLY_BYTES = (long) VALUE_BYTES + "$30000\r\n\r\n".length();
 
-  /** More replies than a client may leave unread, and then more requests than sockets hold. */
+  /**
+   * Enough to exceed the limit on unread replies and then fill the socket buffers with requests.
+   */
   private static final int GETS = 5_000;
 
   @TempDir Path directory;
@@ -176,7 +181,7 @@ class SlowClientsTest {
       assertThat(server.client().text("SET", "x", "1")).isEqualTo("OK");
       assertThat(sumOverClients(server, "omem")).as("not 64 MB each").isLessThan(100 << 20);
       assertThat(server.infoNumber("memory", "mem_not_counted_for_evict")).isGreaterThan(64 << 20);
-      // The last, which got nothing of the budget, does not depend on the others.
+      // The last reader got none of the buffer budget but still makes progress.
       skipReplies(readers.getLast(), GETS);
       assertThat(server.infoNumber("stats", "evicted_keys")).isZero();
     }
@@ -184,7 +189,7 @@ class SlowClientsTest {
 
   @Test
   void l7_clientsShouldBeClosedWhenTogetherTheyExceedTheBudget() {
-    // No machine has memory left beside this, so the budget is the smallest: 256 MB.
+    // This maxmemory leaves no spare RAM, so the budget is at its minimum of 256 MB.
     try (InProcessServer server = start("--maxmemory", "1000000gb")) {
       server.client().call("SETRANGE", "large", Integer.toString(100 << 20), "x");
       List<RespClient> readers = new ArrayList<>();

@@ -10,7 +10,7 @@ import dev.millrace.engine.pipeline.Gatekeeper.Asked;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is refused for want of a disk, in the words of Redis 7.0.15 on a full volume. */
+/** Tests which commands are rejected when the disk is full. Error messages match Redis 7.0.15. */
 class WriteGuardTest {
   private static final Command SET = built(Command.named("set").flags(CommandFlag.WRITE));
   private static final Command GET = built(Command.named("get"));

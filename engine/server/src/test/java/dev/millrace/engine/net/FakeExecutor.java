@@ -21,10 +21,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server with a handful of commands: a bounded ring and one thread behind it, as the real one.
- * Knows PING, ECHO, AUTH, BIG n, QUIT and NAP (waits for {@link #nap}). HOLD, STALL and PARK keep
- * the batch until {@link #unpark}, waiting for the server, the reader and an event. Anything else
- * is an unknown command, in Redis's words.
+ * A minimal server with a bounded ring and one executor thread, like the real one. Supports PING,
+ * ECHO, AUTH, BIG n, QUIT and NAP (waits for {@link #nap}). HOLD, STALL and PARK suspend the batch
+ * until {@link #unpark}; they simulate waiting for the server, a slow reader and an event,
+ * respectively. Other commands get Redis's unknown command error.
  */
 final class FakeExecutor implements RequestSink, AutoCloseable {
   private record Hello(Connection connection) {}
@@ -33,7 +33,7 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
 
   private record Unpark(Connection connection) {}
 
-  /** What the executor keeps for a client. */
+  /** The executor's per-client state. */
   private static final class Client {
     final ReplyWriter out;
     @Nullable RequestBatch held;
@@ -103,7 +103,7 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
 
   @Override
   public void expectMore(long untilNanos) {
-    // Its thread waits as the ring has it wait.
+    // The thread blocks on the ring and never busy-polls.
   }
 
   @Override
@@ -116,7 +116,7 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
     return put(new Bye(connection));
   }
 
-  /** Lets the command after PARK go on. */
+  /** Resumes the suspended batch. */
   void unpark(Connection connection) throws InterruptedException {
     ring.put(new Unpark(connection));
   }
@@ -245,7 +245,7 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
     return text.toString();
   }
 
-  /** Stops everything and checks that nothing is left. */
+  /** Stops the server and checks for leaks. */
   @Override
   public void close() {
     nap.countDown();

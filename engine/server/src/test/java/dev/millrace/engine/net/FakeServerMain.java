@@ -8,9 +8,9 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@link FakeExecutor} as a process of its own, for tests that limit the process and for a look at
- * the network's own speed: {@code FakeServerMain TRANSPORT PORT THREADS}. Prints its port; ends
- * with its input.
+ * Runs {@link FakeExecutor} in a separate process, for tests with resource limits and for
+ * benchmarking the network layer: {@code FakeServerMain TRANSPORT PORT THREADS}. Prints its port
+ * and exits when stdin closes.
  */
 final class FakeServerMain {
   private FakeServerMain() {}

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 class FileDescriptorsTest {
   private static final String PING = "PING\r\n";
-  // Some two hundred for the jars of the test class path, which the process opens as it needs them.
+  // About 200 are needed for the jars on the test class path, which are opened lazily.
   private static final int DESCRIPTORS = 360;
   private static final int WINDOWS = 8;
   private static final long WINDOW_MILLIS = 1500;
@@ -60,14 +60,14 @@ class FileDescriptorsTest {
       for (int i = 0; i < DESCRIPTORS + 20; i++) {
         clients.add(new RawClient(port));
       }
-      // A loop that spins takes a whole processor at all times; a JVM that compiles does so once.
+      // Take the minimum: a spinning loop uses a full core in every window, the JIT only briefly.
       Duration least = Duration.ofDays(1);
       for (int window = 0; window < WINDOWS && least.toMillis() >= WINDOW_MILLIS / 2; window++) {
         Duration taken = cpuWhileServing(process, first);
         least = taken.compareTo(least) < 0 ? taken : least;
       }
       assertThat(least).isLessThan(Duration.ofMillis(WINDOW_MILLIS / 2));
-      // Those that were one too many were told so and closed; a place that is left is given away.
+      // Excess clients were rejected and closed. New ones are accepted once descriptors are free.
       try (RawClient refused = clients.removeLast()) {
         assertThat(refused.rest(5000).closed()).isTrue();
       }
@@ -80,7 +80,7 @@ class FileDescriptorsTest {
     }
   }
 
-  /** The server writes its port on a line of its own, among what it logs. */
+  /** Reads the port, which the server prints on a separate line among its log output. */
   private static int portIn(BufferedReader output) throws IOException {
     String line = Objects.requireNonNull(output.readLine());
     while (!line.matches("\\d+")) {

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What happens to TLS handshakes when more arrive than can be computed. */
+/** Tests the scheduling of TLS handshakes under overload. */
 @Timeout(60)
 class HandshakeThreadsTest {
   @Test

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Which clients reach a server that binds IPv6 addresses. Each case runs in a network namespace of
- * its own, which has {@code ::1} even if the host has not, and no other server.
+ * Tests which addresses are reachable when the server binds IPv6 addresses. Each case runs in an
+ * isolated network namespace, which has {@code ::1} even if the host does not.
  */
 @Tag("long")
 @Tag("server")
@@ -74,7 +74,7 @@ class Ipv6ListenersTest {
     return reachable;
   }
 
-  /** Listens on its arguments in every way, and writes down which addresses accept a client. */
+  /** Binds the given addresses with each transport and records which addresses are reachable. */
   static final class Probe {
     private Probe() {}
 
@@ -117,7 +117,7 @@ class Ipv6ListenersTest {
         try (Socket _ = new Socket(InetAddress.ofLiteral(host), port)) {
           hosts.add(host);
         } catch (ConnectException refused) {
-          // Not listened on.
+          // Nothing is listening on this address.
         }
       }
       return String.join(" ", hosts);

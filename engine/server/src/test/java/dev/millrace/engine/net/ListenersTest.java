@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Which addresses a server listens on, and what it leaves to other servers. */
+/** Tests bind address selection and conflicts with other servers. */
 @Timeout(60)
 class ListenersTest {
   @TempDir Path directory;

@@ -37,8 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Clients over real sockets on each transport. Closing the executor checks every time that no
- * buffer and no connection is left.
+ * Tests each transport over real sockets. Closing the executor checks for leaked buffers and
+ * connections.
  */
 @Timeout(60)
 class NetworkServerTest {
@@ -256,7 +256,7 @@ class NetworkServerTest {
   @EnumSource(TransportChoice.class)
   void shouldReportTheEndOfAClientWhoseBatchIsHeld(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
-      // The end before and after the batch is held, with nothing and with a command behind it.
+      // Disconnect before and after the batch is suspended, with and without a queued command.
       for (int i = 0; i < 20; i++) {
         RawClient client = new RawClient(server.server.port());
         client.send("PARK\r\n" + (i % 2 == 0 ? "" : PING));
@@ -312,7 +312,7 @@ class NetworkServerTest {
           .isEqualTo(new String(content, StandardCharsets.ISO_8859_1));
       int all = slices;
       await().until(() -> released.get() == all && connection.bytesOutstanding() == 0);
-      // Dropped ones are released as well.
+      // Slices dropped after a disconnect are released too.
       client.socket.close();
       untilGone(server, 1);
       connection.write(view.duplicate().limit(100).position(0), released::incrementAndGet);
@@ -330,7 +330,7 @@ class NetworkServerTest {
         FileChannel file = FileChannel.open(path)) {
       client.send("BIG 500000\r\n");
       Connection connection = only(server);
-      // The reply is on its way: only what was sent before is waited for.
+      // Wait for the reply to be sent, because takeSocket() drains only earlier output.
       await().until(() -> server.server.traffic().bytesWritten() >= 500_000);
       Thread reader = new Thread(() -> readQuietly(client, 500_000));
       reader.start();
@@ -350,7 +350,7 @@ class NetworkServerTest {
       }
       reader.join();
       assertThat(client.send(PING).read(7)).isEqualTo("+PONG\r\n");
-      // A file that is shorter than it should be is an error at once, and nothing of it is sent.
+      // A file that is too short fails immediately, and nothing is sent.
       try (TakenSocket taken = connection.takeSocket().get(10, TimeUnit.SECONDS)) {
         assertThat(catchThrowable(() -> taken.writeFile(file, 999_990, 100).join()))
             .isInstanceOf(EOFException.class);
@@ -422,7 +422,7 @@ class NetworkServerTest {
     }
   }
 
-  /** This machine's addresses of the old kind: what connects to one comes from it. */
+  /** Returns the local IPv4 addresses. A local connection to an address also originates from it. */
   private static List<InetAddress> addresses() throws IOException {
     return NetworkInterface.networkInterfaces()
         .flatMap(NetworkInterface::inetAddresses)

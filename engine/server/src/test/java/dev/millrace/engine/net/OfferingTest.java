@@ -6,14 +6,14 @@ import dev.millrace.backlog.SystemEnvironment;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Where an event loop wakes the executor, with the time given from outside. */
+/** Tests on which core an event loop wakes the executor. Uses a fake clock. */
 class OfferingTest {
   private static final long MICROS = 1000;
   private static final long QUICK_LOAN = 10 * MICROS;
   private static final long RARELY = 50_000 * MICROS;
   private static final int REQUESTS = 100_000;
 
-  // The clock wraps around on the way, as System.nanoTime may.
+  // The clock overflows during the test, as System.nanoTime may.
   private long now = Long.MAX_VALUE - 1_000_000 * MICROS;
   private long loanNanos = QUICK_LOAN;
   private long pollNanos;
@@ -66,7 +66,7 @@ class OfferingTest {
     }
   }
 
-  /** Single requests, 100 µs apart, from clients that each ask so often. */
+  /** Serves single requests 100 µs apart, with the given per-client request interval. */
   private void serve(int requests, long nanosBetweenAClients) {
     for (int i = 0; i < requests; i++) {
       now += 100 * MICROS;

@@ -4,17 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** When threads stay awake between requests, with the time given from outside. */
+/** Tests when threads busy-poll between requests. Uses a fake clock. */
 class PollingTest {
   private static final long MICROS = 1000;
   private static final long LIMIT = 100 * MICROS;
   private static final int REQUESTS = 100_000;
 
-  // The clock wraps around on the way, as System.nanoTime may.
+  // The clock overflows during the test, as System.nanoTime may.
   private long now = Long.MAX_VALUE - 1_000_000 * MICROS;
   private final Polling polling = new Polling(now);
 
-  /** Lets time pass, with a look every few microseconds for as long as the loop polls. */
+  /** Advances the clock, in 5 µs steps while the loop is polling. */
   private void pass(long micros) {
     long end = now + micros * MICROS;
     while (now - end < 0 && polling.goesOn(now)) {
@@ -23,7 +23,9 @@ class PollingTest {
     now = end;
   }
 
-  /** A client asks, is answered and thinks; returns whether the loop polled for it. */
+  /**
+   * Simulates a request, its reply and the client's think time. Returns whether the loop polled.
+   */
   private boolean request(long replyMicrosIfPolled, long thinkMicros) {
     boolean polled = polling.begin(now, now + LIMIT);
     pass(polled ? replyMicrosIfPolled : 40);

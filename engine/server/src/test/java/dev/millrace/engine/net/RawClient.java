@@ -9,11 +9,11 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
-/** A socket, and bytes as ISO-8859-1 text. */
+/** A raw socket client that represents bytes as ISO-8859-1 strings. */
 final class RawClient implements AutoCloseable {
   static final int PATIENCE_MILLIS = 10_000;
 
-  /** What came back, and whether the server closed the connection. */
+  /** The received text, and whether the server closed the connection. */
   record Answer(String text, boolean closed) {}
 
   final Socket socket;
@@ -33,12 +33,12 @@ final class RawClient implements AutoCloseable {
     return this;
   }
 
-  /** Reads exactly so many bytes. */
+  /** Reads the given number of bytes, or fewer at EOF. */
   String read(int bytes) throws IOException {
     return new String(socket.getInputStream().readNBytes(bytes), StandardCharsets.ISO_8859_1);
   }
 
-  /** Reads until the server closes, or is silent for so long. */
+  /** Reads until the server closes the connection or sends nothing for {@code silenceMillis}. */
   Answer rest(int silenceMillis) throws IOException {
     socket.setSoTimeout(silenceMillis);
     ByteArrayOutputStream all = new ByteArrayOutputStream();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** For which clients an event loop polls, with the time given from outside. */
+/** Tests which request patterns make an event loop busy-poll. Uses a fake clock. */
 class RequestRateTest {
   private static final int POLLS = 10_000;
   private static final long POLL_NANOS = 100_000;
@@ -13,7 +13,10 @@ class RequestRateTest {
   private final RequestRate rate = new RequestRate();
   private long now;
 
-  /** So many clients ask in turn, each so often; a poll finds as many as {@code foundAtOnce}. */
+  /**
+   * Simulates clients that each send one request per period; each poll finds {@code foundAtOnce}
+   * requests. Returns whether the loop should busy-poll.
+   */
   private boolean arePolledFor(int clients, long periodMicros, int foundAtOnce) {
     long period = TimeUnit.MICROSECONDS.toNanos(periodMicros);
     for (int poll = 0; poll < POLLS; poll++) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What becomes of the requests behind one that waits, on each transport. */
+/** Tests requests pipelined after a waiting command, on each transport. */
 @Timeout(60)
 @ParameterizedClass
 @EnumSource(names = {"IO_URING", "EPOLL", "NIO"})

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a stock Redis 7.0 answers on the wire, against what we do. */
+/** Compares Millrace's wire protocol with stock Redis 7.0, byte for byte. */
 @Tag("server")
 class WireAgainstRedisTest {
   private static @Nullable RealRedis redis;
@@ -91,7 +91,7 @@ class WireAgainstRedisTest {
           "*1\r\n$" + "1".repeat(65_536),
           "*1\r\n" + "x".repeat(65_537));
 
-  /** Streams that must be left waiting: no answer, no close. */
+  /** Incomplete inputs: the server must neither reply nor close the connection. */
   private static final List<String> WAITING =
       List.of(
           "PI\0NG\r\nPING\r\n",
@@ -104,7 +104,7 @@ class WireAgainstRedisTest {
           "x".repeat(65_536),
           "*" + "1".repeat(65_535));
 
-  /** Compares; on a machine that is busy, an answer may come after the silence that ends it. */
+  /** Compares replies, retrying with longer read timeouts in case the machine is busy. */
   private static void assertSameAnswers(int ourPort, int redisPort, List<String> streams)
       throws IOException {
     List<RawClient.Answer> expected = List.of();

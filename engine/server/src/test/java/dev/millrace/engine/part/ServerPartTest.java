@@ -27,13 +27,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A part brings all that a feature consists of, and the server treats it as its own. */
+/** Tests the plugin API: commands, directives, INFO sections, periodic jobs and lifecycle. */
 @Timeout(60)
 @Tag("server")
 class ServerPartTest {
   @TempDir Path directory;
 
-  /** Counts down from a configured number, by the clock, and counts the commands that ran. */
+  /** A plugin that counts down from a configured number, once per tick. */
   private static final class Countdown implements ServerPart {
     private @Nullable NumberDirective from;
     private long left;
@@ -97,7 +97,7 @@ class ServerPartTest {
         .withMessage("cluster-enabled is yes, but this build does not include cluster support");
   }
 
-  /** Notes what it can see of the executor when it is stopped, and when it is closed. */
+  /** Records the executor's state when the plugin is stopped and when it is closed. */
   private static final class Ending implements ServerPart {
     final List<String> seen = new ArrayList<>();
     private Executor executor = Runnable::run;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code appendonly} turned on and off under a server at work, and BGREWRITEAOF without it. */
+/** Tests toggling {@code appendonly} at runtime, and BGREWRITEAOF with the AOF disabled. */
 @Timeout(60)
 @Tag("server")
 class AppendOnlySettingTest {

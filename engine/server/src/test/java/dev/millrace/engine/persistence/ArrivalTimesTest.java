@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** When the stream came. */
+/** Tests the mapping from arrival times to replication offsets. */
 class ArrivalTimesTest {
   private static final int STEPS = 200_000;
 

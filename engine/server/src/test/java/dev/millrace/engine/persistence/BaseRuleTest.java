@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** When a new base is due, by growth as in Redis and by the room there is. */
+/** Tests the automatic AOF rewrite triggers: growth, as in Redis, and free disk space. */
 class BaseRuleTest {
   private static final long MEGA = 1 << 20;
   private static final long LARGE_VOLUME = 500_000 * MEGA;

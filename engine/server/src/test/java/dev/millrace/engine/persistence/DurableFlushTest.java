@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Without an AOF, the RDB file has lost the flushed keys when FLUSHALL is acknowledged. */
+/** Tests that, without an AOF, FLUSHALL removes the keys from the RDB file before it replies. */
 @Tag("server")
 @Timeout(60)
 class DurableFlushTest {

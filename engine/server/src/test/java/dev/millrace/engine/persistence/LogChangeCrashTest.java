@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a start finds after a crash behind each of the steps that {@link LogKeeper} names. */
+/** Tests recovery from a crash after each AOF switch step documented in {@link LogKeeper}. */
 @Timeout(60)
 class LogChangeCrashTest {
   private static final String THE_RDB_FILE = "the RDB file";
@@ -32,7 +32,7 @@ class LogChangeCrashTest {
   @TempDir Path crashes;
   private int crash;
 
-  /** What a start goes on from in the directory as it is at this moment. */
+  /** Runs recovery on a copy of the current directory and describes the recovered data. */
   private String found() throws IOException {
     crash++;
     Path copy = crashes.resolve("after-" + crash);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several servers in one {@code dir}: a log has one owner, everything else is as with Redis. */
+/** Tests servers that share a {@code dir}. Only one may own an AOF; the rest works as in Redis. */
 @Timeout(60)
 @Tag("server")
 class LogDirectoriesTest {

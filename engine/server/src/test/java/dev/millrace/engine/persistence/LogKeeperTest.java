@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One log takes the place of another, or cannot. */
+/** Tests switching from one AOF to another, including failed switches. */
 @Timeout(30)
 class LogKeeperTest {
   private static final long ELSEWHERE = 1_000_000;
@@ -98,7 +98,7 @@ class LogKeeperTest {
     change.failed("no such directory");
     assertThat(on.keeper.purpose()).isEqualTo(Purpose.NONE);
     assertThat(on.keeper.isKept()).isTrue();
-    // Which it refuses while anything is held.
+    // Verifies that the hold was released: restartAt() would fail otherwise.
     on.backlog.restartAt(1000);
   }
 

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Hashes against maps, small, large and between. */
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+/** Compares hashes of all sizes and encodings with Java maps. */
+@SuppressWarnings("NullAway") // a null dereference would fail the test anyway
 class HashTypeTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
@@ -39,7 +39,7 @@ class HashTypeTest {
     }
   }
 
-  /** Several hashes, what they should hold, and a snapshot that is under way now and then. */
+  /** One run: several hashes, their expected contents, and an occasional concurrent snapshot. */
   private static final class Run implements AutoCloseable {
     private static final String[] KEYS = {"a", "b", "c"};
     final long seed;
@@ -57,7 +57,7 @@ class HashTypeTest {
       this.random = new SplittableRandom(seed);
       this.fixture = new ValueFixture(seed);
       this.type = fixture.types.hashes();
-      // Small bounds are crossed often; without bounds the listpack outgrows its entry.
+      // Low limits cause frequent conversions; with high limits the listpack outgrows its entry.
       fixture.limits.hashMaxListpackEntries = seed % 3 == 0 ? 1 << 20 : 8;
       fixture.limits.hashMaxListpackValue = seed % 3 == 0 ? 4000 : 40;
     }
@@ -173,7 +173,7 @@ class HashTypeTest {
       assertThat(entry).isEqualTo(fixture.entry(key));
       Map<String, String> loaded = all(type, entry);
       assertThat(loaded).as(where()).isEqualTo(model.get(key));
-      // A large hash that has become small again on the way has an order now.
+      // A hashtable that was reloaded as a listpack now has a field order, so adopt it.
       model.put(key, loaded);
     }
 

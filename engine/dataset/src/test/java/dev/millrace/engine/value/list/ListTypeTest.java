@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lists in entries against lists of strings, small, large and between, and their RDB forms. */
-@SuppressWarnings({"NullAway", "IntLongMath"}) // a reply that is null fails the test as well
+/** Compares lists of all sizes with Java lists, and tests their RDB encodings. */
+@SuppressWarnings({"NullAway", "IntLongMath"}) // a null dereference would fail the test anyway
 class ListTypeTest {
   private static final String[] KEYS = {"a", "b", "c"};
   private static final int STEPS = 4_000;
@@ -49,7 +49,7 @@ class ListTypeTest {
     shouldAgreeWithAListUnderRandomChanges(seed);
   }
 
-  /** Several lists, what they should hold, and now and then a snapshot under way. */
+  /** One run: several lists, their expected contents, and an occasional concurrent snapshot. */
   private static final class Run implements AutoCloseable {
     final SplittableRandom random;
     final ValueFixture fixture;
@@ -256,7 +256,7 @@ class ListTypeTest {
     return all;
   }
 
-  /** The elements a recorded list holds, read into a keyspace of its own. */
+  /** Loads a recorded list into a separate keyspace and returns its elements. */
   private static List<String> elements(RecordedValue value) throws IOException {
     try (ValueFixture other = new ValueFixture(1)) {
       load(other, value, "k");
@@ -348,7 +348,7 @@ class ListTypeTest {
     try (ValueFixture fixture = new ValueFixture(1)) {
       long before = fixture.bytesInEntries();
       fill(fixture, "k", 10, "0123456789abcdef");
-      // Header, key, and 18 bytes an element: no allocation beside the entry.
+      // Header, key, and 18 bytes per element, with no allocation outside the entry.
       assertThat(fixture.bytesInEntries() - before).isBetween(180L, 240L);
       assertThat(Entry.isExternal(fixture.entry("k"))).isFalse();
       fill(fixture, "k", 200, "0123456789abcdef");
@@ -394,7 +394,7 @@ class ListTypeTest {
   private static void fill(ValueFixture fixture, String key, int count, String value) {
     long staged = fixture.stage(1, value);
     for (int i = 0; i < count; i++) {
-      // Made another each time, lest it be the same block every time.
+      // Vary the first byte, so that the elements are not all identical.
       Memory.putByte(staged, (byte) ('a' + i % 26));
       fixture
           .types

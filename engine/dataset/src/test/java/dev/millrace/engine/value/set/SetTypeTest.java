@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sets against sorted sets, in every form. */
-@SuppressWarnings({"NullAway", "IntLongMath"}) // a reply that is null fails the test as well
+/** Compares sets in every encoding with Java sets. */
+@SuppressWarnings({"NullAway", "IntLongMath"}) // a null dereference would fail the test anyway
 class SetTypeTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
@@ -38,7 +38,7 @@ class SetTypeTest {
     }
   }
 
-  /** Several sets, what they should hold, and a snapshot that is under way now and then. */
+  /** One run: several sets, their expected contents, and an occasional concurrent snapshot. */
   private static final class Run implements AutoCloseable {
     private static final String[] KEYS = {"numbers", "words", "both"};
     final long seed;
@@ -57,7 +57,7 @@ class SetTypeTest {
       this.random = new SplittableRandom(seed);
       this.fixture = new ValueFixture(seed);
       this.type = fixture.types.sets();
-      // Without a bound the intset outgrows its entry.
+      // With a very high limit the intset outgrows its entry.
       fixture.limits.setMaxIntsetEntries = seed % 3 == 0 ? 1 << 20 : 12;
     }
 
@@ -170,7 +170,9 @@ class SetTypeTest {
       check(to);
     }
 
-    /** The union of two sets, less what both have, put in the place of the first. */
+    /**
+     * Replaces {@code key} with its union with {@code other}, or at random with their difference.
+     */
     void collect(String key, String other) {
       Set<String> mine = model.getOrDefault(key, Set.of());
       Set<String> theirs = model.getOrDefault(other, Set.of());

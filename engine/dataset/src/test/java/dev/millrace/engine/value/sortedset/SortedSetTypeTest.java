@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sorted sets against sorted maps, in every form, with snapshots going on. */
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+/** Compares sorted sets in every encoding with Java maps, with concurrent snapshots. */
+@SuppressWarnings("NullAway") // a null dereference would fail the test anyway
 class SortedSetTypeTest {
   private record Scored(String member, double score) {}
 
@@ -46,7 +46,7 @@ class SortedSetTypeTest {
     shouldAgreeWithAMapUnderRandomChanges(seed);
   }
 
-  /** Several sorted sets, what they should hold, and a snapshot that is under way now and then. */
+  /** One run: several sorted sets, their expected contents, and an occasional snapshot. */
   private static final class Run implements AutoCloseable {
     private static final String[] KEYS = {"a", "b", "c", "d", "e"};
     final long seed;
@@ -66,7 +66,7 @@ class SortedSetTypeTest {
       this.fixture = new ValueFixture(seed);
       this.type = fixture.types.sortedSets();
       this.cursor = type.cursor();
-      // Small for long, small at first, never small.
+      // Depending on the seed, the listpack encoding is used for long, briefly, or never.
       fixture.limits.zsetMaxListpackEntries = seed % 3 == 0 ? 5000 : seed % 3 == 1 ? 16 : 0;
     }
 
@@ -278,7 +278,7 @@ class SortedSetTypeTest {
       }
     }
 
-    /** As a snapshot does: through the form in RDB. */
+    /** Round-trips the value through its RDB encoding, as a snapshot would. */
     private void emit(long entry) {
       Map<String, Double> members = new HashMap<>();
       try (RecordedValue value = new RecordedValue();
@@ -358,7 +358,7 @@ class SortedSetTypeTest {
     refuse(RecordedValue.of(5, 1L << 60));
     refuse(RecordedValue.of(17, bytes("nonsense")));
     refuse(RecordedValue.of(17, bytes("\11\0\0\0\1\0\1\1\377")));
-    // A member twice: a 1 a 2.
+    // A duplicate member: a 1 a 2.
     refuse(RecordedValue.of(17, bytes("\21\0\0\0\4\0\201a\2\1\1\201a\2\2\1\377")));
     refuse(RecordedValue.of(12, bytes("nonsense")));
   }

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Streams beside a model, in checked memory: entries, trims, RDB form, accounting, freeing. */
+/**
+ * Compares streams with a model, using checked memory: entries, trimming, RDB encoding, memory
+ * accounting and freeing.
+ */
 @SuppressWarnings("IntLongMath") // plain test arithmetic
 class StreamTypeTest {
   private static final String KEY = "stream";
@@ -30,10 +33,10 @@ class StreamTypeTest {
   private final StreamType type = fixture.types.streams();
   private final Fields fields = new Fields();
 
-  /** What the types and tables hold before there is a stream. */
+  /** Memory in use before any stream exists. */
   private final long without = fixture.bytesInEntries();
 
-  /** Fields and values of an entry, one after the other. */
+  /** The alternating field names and values of an entry. */
   private final class Fields implements StreamFields {
     private List<String> parts = List.of();
     private final List<Long> addresses = new ArrayList<>();
@@ -98,7 +101,7 @@ class StreamTypeTest {
     return read(cursor);
   }
 
-  /** An ID with both halves below a million. */
+  /** Packs a stream ID into one long. The sequence must be below one million. */
   private static long id(long millis, long sequence) {
     return millis * 1_000_000 + sequence;
   }
@@ -202,7 +205,7 @@ class StreamTypeTest {
       assertThat(id(StreamHead.firstMillis(stream), StreamHead.firstSequence(stream)))
           .isEqualTo(model.firstKey());
     }
-    // Everything the allocator gave is the stream's: what it says of itself must add up.
+    // The stream's reported size must match what the allocator has handed out.
     assertThat(fixture.bytesInEntries() - without - entryBytes())
         .isEqualTo(type.externalBytes(fixture.entry(KEY)));
     assertThat(StreamHead.radixNodes(stream)).isEqualTo(radixNodes(stream));
@@ -228,7 +231,7 @@ class StreamTypeTest {
     assertThat(read(cursor)).isEqualTo(expected.reversed());
   }
 
-  /** How many nodes a compressed radix tree of the nodes' IDs has, found by looking at them all. */
+  /** Counts by brute force the nodes of a compressed radix tree over the stream's node IDs. */
   private long radixNodes(long stream) {
     List<byte[]> ids = new ArrayList<>();
     IdTree nodes = new IdTree(fixture.memory).open(stream, stream + StreamHead.NODES);
@@ -267,7 +270,7 @@ class StreamTypeTest {
     return ids.stream().allMatch(id -> id[index] == ids.getFirst()[index]);
   }
 
-  /** Puts what save gives of the stream, or a duplicate, in its place. */
+  /** Replaces the stream by saving and reloading it. */
   private long again(long stream) throws IOException {
     long entry = fixture.entry(KEY);
     List<String> before = all(stream);
@@ -275,7 +278,7 @@ class StreamTypeTest {
       type.save(entry, saved);
       fixture.delete(KEY);
       while (fixture.keyspace.lazyFreeSlice(1_000_000)) {
-        // until nothing waits, so that the memory can be counted
+        // Drain the lazy-free queue so that memory can be counted.
       }
       saved.rewind();
       long loaded =
@@ -378,7 +381,7 @@ class StreamTypeTest {
       assertThat(StreamHead.groups(stream)).isZero();
       assertThat(fixture.keyspace.lazyFree().isIdle()).isEqualTo(round == 0);
       while (fixture.keyspace.lazyFreeSlice(1_000)) {
-        // until nothing waits
+        // Drain the lazy-free queue.
       }
       assertThat(fixture.bytesInEntries()).isEqualTo(before);
       assertThat(fixture.bytesInEntries() - without - entryBytes())
@@ -403,7 +406,7 @@ class StreamTypeTest {
     fixture.delete(KEY);
     assertThat(fixture.keyspace.lazyFree().isIdle()).isFalse();
     while (fixture.keyspace.lazyFreeSlice(1_000)) {
-      // until nothing waits
+      // Drain the lazy-free queue.
     }
     assertThat(fixture.bytesInEntries()).isEqualTo(before);
   }

@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Of what Redis dumps, the digest must be the one that Redis tells. */
+/** The digest of a Redis DUMP payload must match Redis's DEBUG DIGEST-VALUE. */
 @Tag("server")
 class ValueDigestTest {
   private static final Map<String, Integer> TYPES =

@@ -3,7 +3,7 @@ package dev.millrace.engine.admin.info;
 import java.util.List;
 import java.util.Map;
 
-/** A server that has just started and holds nothing. */
+/** The status of a freshly started, empty server. */
 public final class FakeStatus
     implements ServerStatus, MemoryStatus, PersistenceStatus, ReplicationStatus {
   @Override

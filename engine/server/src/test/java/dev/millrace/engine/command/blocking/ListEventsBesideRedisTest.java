@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which key events the commands of lists tell, in which order, beside redis-server. */
+/** Compares the keyspace events of list commands, and their order, with redis-server. */
 @Timeout(60)
 @Tag("server")
 class ListEventsBesideRedisTest {

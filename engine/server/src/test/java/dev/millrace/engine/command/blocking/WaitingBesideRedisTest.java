@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who is served when, of clients that wait for keys, beside redis-server. */
+/** Compares when and in which order blocked clients are served with redis-server. */
 @Timeout(120)
-@SuppressWarnings({"NullAway", "try"}) // a reply that is null fails the test as well
+@SuppressWarnings({"NullAway", "try"}) // a null reply would fail the test anyway
 @Tag("server")
 class WaitingBesideRedisTest {
   private static final int CLIENTS = 8;
@@ -418,7 +418,7 @@ class WaitingBesideRedisTest {
         if (talk.waits(client)) {
           continue;
         }
-        // Somebody must be left to end the waits.
+        // Clients 0 and 1 never block, so that they can unblock the others.
         String command = client < 2 ? giving(random) : taking(random);
         said.add(client + " " + command);
         if (client < 2) {

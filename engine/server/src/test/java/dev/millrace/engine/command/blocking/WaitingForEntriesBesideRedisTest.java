@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that wait in XREAD and XREADGROUP, beside clients that wait in a stock redis-server. */
+/** Compares blocking XREAD and XREADGROUP with a stock redis-server. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("server")
 class WaitingForEntriesBesideRedisTest {

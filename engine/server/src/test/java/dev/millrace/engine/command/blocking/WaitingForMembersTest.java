@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that wait for members of sorted sets, beside redis-server. */
+/** Compares blocking sorted set pops with redis-server. */
 @Timeout(120)
 @Tag("server")
 class WaitingForMembersTest {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What goes to the log when waiting clients are served, beside redis-server's file. */
+/** Compares the AOF with redis-server's when blocked clients are served. */
 @Timeout(60)
 @Tag("server")
 class WaitingStreamTest {

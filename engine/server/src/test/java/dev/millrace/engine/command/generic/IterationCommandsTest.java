@@ -46,7 +46,7 @@ class IterationCommandsTest {
       List<String> reply = scan("SCAN", cursor, "COUNT", "20");
       cursor = reply.getFirst();
       seen.addAll(reply.subList(1, reply.size()));
-      // Others come and go, and the table is rebuilt for them.
+      // Add keys during the scan, to trigger rehashing.
       for (int i = 0; i < 20; i++) {
         runner.wire("SET", "new:" + calls + ":" + i, "x");
       }

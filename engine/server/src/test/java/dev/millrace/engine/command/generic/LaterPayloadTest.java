@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** RESTORE of what Redis 8.8 dumped is propagated in a format that older replicas load. */
+/** RESTORE of a Redis 8.8 payload is propagated in a format that older replicas can load. */
 class LaterPayloadTest {
   /** Redis 8.8.0's DUMP after {@code XADD s 1 a 1} and {@code XCFGSET s IDMP-MAXSIZE 7}. */
   private static final byte[] STREAM =

@@ -14,9 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * How keys that expire or are evicted under a command go to the log, beside redis-server's file.
- */
+/** Compares the AOF with redis-server's when keys expire or are evicted during a command. */
 @Timeout(60)
 @Tag("server")
 class LostKeysStreamTest {
@@ -94,7 +92,7 @@ class LostKeysStreamTest {
         .isEqualTo(withoutOrder(LoggedCommands.real(talk.real(), MARKER)));
   }
 
-  /** Which of the keys comes first is the tables' affair. */
+  /** Masks key names, because their order depends on the hash table. */
   private static List<String> withoutOrder(List<String> words) {
     return words.stream().map(word -> word.replaceAll("^x[0-9]$", "x")).toList();
   }

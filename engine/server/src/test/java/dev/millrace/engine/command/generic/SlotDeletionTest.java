@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a Redis 8 or Valkey 9 master replicates while it migrates slots. */
+/** Tests the commands that a Redis 8 or Valkey 9 master replicates during slot migration. */
 @Tag("server")
 class SlotDeletionTest {
   @TempDir Path directory;

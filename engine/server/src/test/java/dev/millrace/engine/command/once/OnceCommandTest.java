@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A write that a client may ask for again. */
+/** Tests idempotent retries with MILLRACE ONCE. */
 @Timeout(60)
 @Tag("server")
 class OnceCommandTest {
@@ -137,7 +137,7 @@ class OnceCommandTest {
             server.restart();
             client = server.client();
           } else if (random.nextInt(20) == 0) {
-            // The answer is lost on its way.
+            // Simulate a lost reply.
             client = server.connect();
           } else {
             known = Long.valueOf(i).equals(client.read());

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scripts with bytes that nobody types, to Millrace and a real Redis: the same reply to each. */
+/** Fuzzes scripts with unusual bytes and compares the replies with a real Redis. */
 @Tag("server")
 class OddScriptsTest {
   private static final long SEED = 20_261_218;

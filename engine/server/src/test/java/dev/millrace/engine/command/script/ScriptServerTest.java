@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Scripts on a running server: their time, their memory, what stays of them. */
+/** Tests scripts on a running server: timeouts, memory limits and persistence. */
 @Timeout(120)
 @Tag("server")
 class ScriptServerTest {
@@ -47,7 +47,7 @@ class ScriptServerTest {
     return Long.toString(System.currentTimeMillis() / 1000);
   }
 
-  /** The reply as text, errors too. */
+  /** Returns the reply as text, including error replies. */
   private static String text(RespClient client, Object... command) {
     return line(client.call(command));
   }
@@ -80,7 +80,7 @@ class ScriptServerTest {
       assertThat(text(other, "SET", "a", "b")).isEqualTo(BUSY);
       assertThat(text(other, "EXEC"))
           .isEqualTo("EXECABORT Transaction discarded because of: " + BUSY);
-      // Whoever comes now is served too.
+      // A client that connects during the script is also served.
       try (RespClient late = RespClient.connect(server.port())) {
         assertThat(text(late, "PING")).isEqualTo(BUSY);
         assertThat(text(late, "SCRIPT", "KILL")).isEqualTo("OK");
@@ -252,9 +252,7 @@ class ScriptServerTest {
     }
   }
 
-  /**
-   * The heap of a server is small, and when it is full the process ends. So this one has its own.
-   */
+  /** Runs a separate process, because the server's heap is small and exhausting it is fatal. */
   @Test
   @Tag("long")
   void l7_aScriptFillsNoHeapWithItsStrings() {

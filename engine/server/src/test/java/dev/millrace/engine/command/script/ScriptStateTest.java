@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who waits for Lua, and who does not. */
+/** Tests background initialization of the Lua state, and its failure handling. */
 @Timeout(60)
 @Tag("server")
 class ScriptStateTest {
@@ -35,7 +35,7 @@ class ScriptStateTest {
         RespClient first = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
       assertThat(other.call("EVAL", "return 1", 0)).isEqualTo(1L);
-      // Whoever makes a state holds this for a moment: here nobody gets past it for a while.
+      // Creating a Lua state needs this lock, so holding it stalls initialization.
       Object library = LuaLibrary.class;
       synchronized (library) {
         assertThat(other.call("SCRIPT", "FLUSH")).isEqualTo("OK");

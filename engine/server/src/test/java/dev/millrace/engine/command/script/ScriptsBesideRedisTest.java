@@ -13,15 +13,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Some hundreds of scripts, and the commands about them, to Millrace and a real Redis: every reply
- * is the same to the byte, in both protocols.
+ * Runs several hundred scripts and scripting commands on Millrace and a real Redis. Replies must be
+ * byte-identical in both RESP2 and RESP3.
  */
 @Tag("server")
 class ScriptsBesideRedisTest {
   private static final int RESP2 = 0;
   private static final int RESP3 = 1;
 
-  /** A line is a script, or after an exclamation mark a whole command. */
+  /** Each line is a script, or a whole command if it starts with '!'. */
   private static List<String> lines(String name) throws IOException {
     try (InputStream in =
         Objects.requireNonNull(
@@ -42,7 +42,7 @@ class ScriptsBesideRedisTest {
     return words.toArray();
   }
 
-  /** Words between blanks; double quotes hold one together. */
+  /** Splits a line at spaces, except inside double quotes. */
   private static List<String> words(String line) {
     List<String> words = new ArrayList<>();
     StringBuilder word = new StringBuilder();
@@ -88,7 +88,7 @@ class ScriptsBesideRedisTest {
           Object[] command = command(line);
           String ours = both.ourReply(client, command);
           String theirs = both.theirReply(client, command);
-          // Libraries and functions come in each server's own order.
+          // The order of libraries and functions is unspecified.
           boolean anyOrder = line.startsWith("!FUNCTION LIST");
           if (anyOrder ? !sorted(ours).equals(sorted(theirs)) : !ours.equals(theirs)) {
             differences.add(

@@ -9,7 +9,7 @@ import java.lang.management.ManagementFactory;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What SORT sorts may be millions of elements, and the Java heap is small. */
+/** SORT must work off-heap: it may sort millions of elements, and the Java heap is small. */
 class SorterTest {
   private static final int ELEMENTS = 20_000;
 
@@ -18,7 +18,7 @@ class SorterTest {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     try (SlabAllocator memory = new SlabAllocator()) {
       long least = Long.MAX_VALUE;
-      // Until it is compiled, each access makes objects that are garbage at once.
+      // Repeat until JIT-compiled; before that, each access allocates short-lived objects.
       for (int round = 0; round < 8 && least > 16 * ELEMENTS; round++) {
         long before = threads.getCurrentThreadAllocatedBytes();
         sort(memory);

@@ -20,15 +20,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which entries XREADGROUP CLAIM takes, compared with a model, while every block keeps moving. */
+/**
+ * Compares the entries that XREADGROUP CLAIM returns with a model, under constant defragmentation.
+ */
 class ClaimOrderTest {
   private static final Pattern ID = Pattern.compile("\r\n(\\d+)-0\r\n");
   private static final int ENTRIES = 600;
 
-  /**
-   * A released entry has the time 0 and the number of its release; any other has the highest
-   * number.
-   */
+  /** An entry released by XNACK has time 0 and a release sequence number; others have MAX_VALUE. */
   private record Delivery(String consumer, long millis, long release) {}
 
   private final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1);

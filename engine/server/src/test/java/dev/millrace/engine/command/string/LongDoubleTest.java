@@ -20,7 +20,7 @@ class LongDoubleTest {
     return LongDouble.parse(text.getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  /** INCRBYFLOAT in terms of the class, errors in Redis's words. */
+  /** Emulates INCRBYFLOAT with {@link LongDouble}, including Redis's error messages. */
   private static String sum(String a, String b) {
     LongDouble first = parse(a);
     LongDouble second = parse(b);
@@ -79,7 +79,7 @@ class LongDoubleTest {
           case 6 ->
               "0X" + Long.toHexString(random.nextLong()) + "P" + (random.nextInt(33_000) - 16_500);
           case 7 -> {
-            // Halfway between two neighbours, and a little beside it: ties go to even.
+            // At or just above the midpoint of two representable values; ties round to even.
             String half = Long.toString((1L << 62) + random.nextInt(100)) + "8";
             yield half + (random.nextBoolean() ? ".5" : ".5000000000000000000000000001");
           }

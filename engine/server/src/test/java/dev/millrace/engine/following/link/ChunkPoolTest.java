@@ -31,7 +31,7 @@ class ChunkPoolTest {
     assertThat(pool.take()).isNull();
   }
 
-  /** Takes the remaining buffers, and has a thread wait for one more. */
+  /** Takes the remaining buffers, then starts a thread that blocks waiting for one more. */
   private FutureTask<byte[]> exhaust(int remaining) throws InterruptedException {
     for (int i = 0; i < remaining; i++) {
       assertThat(pool.take()).isNotNull();

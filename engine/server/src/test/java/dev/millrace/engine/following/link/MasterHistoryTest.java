@@ -43,7 +43,7 @@ class MasterHistoryTest {
     Map<String, String> fields = info(NONE, "-1");
     fields.put("log_first_byte_offset", "11");
     assertThat(MasterHistory.of(fields)).extracting(MasterHistory::heldFrom).isEqualTo(10L);
-    // As a stock server says that it has no backlog.
+    // This is how a stock server reports that it has no backlog.
     fields.remove("log_first_byte_offset");
     fields.put("repl_backlog_first_byte_offset", "0");
     assertThat(MasterHistory.of(fields))
@@ -51,7 +51,9 @@ class MasterHistoryTest {
         .isEqualTo(Long.MAX_VALUE);
   }
 
-  /** What is no history tells none, and who has lost its own master has to find its place first. */
+  /**
+   * Malformed fields yield no history, and neither does a replica whose own master link is down.
+   */
   @ParameterizedTest
   @CsvSource({
     "master_replid,?",

@@ -20,7 +20,7 @@ class WakeupTest {
     assertThat(wakeup.await(0)).isFalse();
     wakeup.signal();
     wakeup.signal();
-    // As a contended lock does.
+    // Consume the park permit, as a contended lock would.
     LockSupport.parkNanos(1);
 
     assertThat(wakeup.await(FOR_EVER_MILLIS)).isTrue();

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What every transport does. The test's own thread is the event loop, and also the client. */
+/** Contract tests for all transports. The test thread acts as both event loop and client. */
 @ParameterizedClass
 @EnumSource(LinkTest.Kind.class)
 class LinkTest {

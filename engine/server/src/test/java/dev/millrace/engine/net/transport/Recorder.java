@@ -4,7 +4,7 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.io.ByteArrayOutputStream;
 
-/** An endpoint that records what its link reports, and sends given bytes in ranges of one size. */
+/** An endpoint that records link events and sends data in fixed-size ranges. */
 final class Recorder implements Endpoint {
   final Link link;
   final ByteArrayOutputStream received = new ByteArrayOutputStream();
@@ -20,7 +20,7 @@ final class Recorder implements Endpoint {
     this.link = link;
   }
 
-  /** Sends the bytes, after earlier ones have left. */
+  /** Sends the bytes. The previous send must have completed. */
   void send(byte[] bytes, int inRangesOf) {
     output.close();
     output = new Region(bytes.length);

@@ -10,7 +10,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/** Serves simulated sockets to a real event loop, by readiness as epoll does. */
+/** A readiness-based driver, like epoll, that connects simulated sockets to a real event loop. */
 public final class SimulatedDriver extends Driver {
   private static final long BRIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
