@@ -24,7 +24,7 @@ class ArchitectureTest {
           .importPackages("dev.millrace.aof");
 
   @Test
-  void shouldUseOnlyTheStreamInMemoryAndItsOwnLibraries() {
+  void shouldDependOnlyOnTheBacklogAndAllowedLibraries() {
     classes()
         .should()
         .onlyDependOnClassesThat()
@@ -67,7 +67,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void shouldReachTheDefaultFileSystemOnlyWhereASimulatedOneReplacesIt() {
+  void shouldUseTheDefaultFileSystemOnlyInClassesThatSimulationReplaces() {
     noClasses()
         .that()
         .haveNameNotMatching(

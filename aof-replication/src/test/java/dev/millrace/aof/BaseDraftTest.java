@@ -35,7 +35,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void aDraftThatIsCompleteAndCannotBeAdoptedShouldLeaveNoFileBehind() throws IOException {
+  void aFailedAdoptionShouldLeaveNoTemporaryFile() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     BaseDraft draft = fixture.log.drafts().newBase(0, 0);
     fixture.store.observer =

@@ -86,7 +86,7 @@ class FileChecksTest {
   }
 
   @Test
-  void aLoadedBaseThatChangesBeforeItsChecksumIsLearnedShouldBeRepaired() throws IOException {
+  void aLoadedBaseModifiedBeforeItsChecksumIsComputedShouldBeRepaired() throws IOException {
     MemoryStore disk = store.copy();
     SegmentedLog started = LogFixture.open(disk, new MemoryLedger(List.of()), LogFixture.OPTIONS);
     String base = new BaseName(started.bases().getFirst().offset()).fileName();
@@ -187,7 +187,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource(names = "DECAYED", mode = EnumSource.Mode.EXCLUDE)
-  void l8_whatAnotherProgramDidToAVerifiedFileShouldBeFoundWhenItIsNeeded(Harm how)
+  void l8_externalChangesToAVerifiedFileShouldBeDetectedOnUse(Harm how)
       throws IOException {
     harm(fileOf(0), how);
     log.checks().checkFrom(0);

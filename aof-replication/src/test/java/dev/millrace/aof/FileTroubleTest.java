@@ -20,7 +20,7 @@ class FileTroubleTest {
   @TempDir Path directory;
 
   @Test
-  void shouldSayWhoseTheFileIsThatWasDenied() throws Exception {
+  void shouldReportTheFileOwnerWhenAccessIsDenied() throws Exception {
     Path file = Files.writeString(directory.resolve("dump.rdb"), "");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
     String us = Files.getOwner(file).toString();
@@ -36,7 +36,7 @@ class FileTroubleTest {
   }
 
   @Test
-  void shouldSayWhoseTheDirectoryIsWhereAFileCannotBeMade() throws Exception {
+  void shouldReportTheDirectoryOwnerWhenAFileCannotBeCreated() throws Exception {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("r-xr-x---"));
 
     assertThat(FileTrouble.cause(new AccessDeniedException(directory.resolve("new").toString())))
@@ -46,7 +46,7 @@ class FileTroubleTest {
   }
 
   @Test
-  void shouldTellTheCauseThatJavaLeavesOut() {
+  void shouldAddTheCauseThatJavaOmitsFromTheMessage() {
     assertThat(FileTrouble.of(new NoSuchFileException("/a/b")))
         .isEqualTo("/a/b: No such file or directory");
     assertThat(FileTrouble.of(new FileSystemException("/a/b", null, "Read-only file system")))
@@ -60,7 +60,7 @@ class FileTroubleTest {
   }
 
   @Test
-  void shouldGiveWordsOnlyToWhatHasNone() {
+  void shouldWrapOnlyExceptionsThatLackADescription() {
     IOException full = new DiskFullException("no room for x", new IOException("full"));
 
     assertThat(FileTrouble.inWords(full)).isSameAs(full);

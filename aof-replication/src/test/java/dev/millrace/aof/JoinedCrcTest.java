@@ -14,7 +14,7 @@ class JoinedCrcTest {
   private final byte[] bytes = new byte[1 << 22];
 
   @Test
-  void shouldBeTheChecksumOfBothRunsWhereverTheyMeet() {
+  void shouldEqualTheCrcOfTheConcatenationForAnySplit() {
     SplittableRandom random = new SplittableRandom(20261225);
     random.nextBytes(bytes);
     for (int i = 0; i < 500; i++) {
@@ -27,7 +27,7 @@ class JoinedCrcTest {
   }
 
   @Test
-  void l8_aSegmentThatTwoJournalsWroteInTurnShouldBeSealedWithTheChecksumOfAllOfIt()
+  void l8_aReopenedSegmentShouldBeSealedWithTheChecksumOfTheWholeFile()
       throws IOException {
     new SplittableRandom(7).nextBytes(bytes);
     LogFixture first = LogFixture.fresh();

@@ -22,7 +22,7 @@ class JournalHealthTest {
   }
 
   @Test
-  void aStepWhoseFileAnotherProgramHasDeletedShouldBeRepeated() throws IOException {
+  void aStepShouldBeRetriedIfItsFileWasDeletedExternally() throws IOException {
     runStepThatMissesItsFile(1);
     assertThat(attempts).hasValue(2);
   }

@@ -115,7 +115,7 @@ class JournalTest {
   }
 
   @Test
-  void l1_segmentBytesAreTheStreamsBytesAtTheirOffsets() throws IOException {
+  void l1_segmentsContainExactlyTheReplicationStream() throws IOException {
     for (int i = 0; i < 2000; i++) {
       if (i % 250 == 0) {
         control(StreamEvent.Kind.ROLL, "");
@@ -140,7 +140,7 @@ class JournalTest {
   }
 
   @Test
-  void l2_durableNeverPassesWrittenNorWrittenAppended() {
+  void l2_durableWrittenAndAppendedOffsetsStayInOrder() {
     SplittableRandom random = new SplittableRandom(4);
     for (int i = 0; i < 3000; i++) {
       append(stream.next());
@@ -158,7 +158,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldForceOncePerBatchUnderAlways() {
+  void shouldFsyncOncePerBatchUnderAlways() {
     log.configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.ALWAYS));
     int before = store.syncs;
     int events = 500;
@@ -173,7 +173,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldKeepEverythingWhileTheDiskIsFullAndGoOnOnceThereIsRoom() throws IOException {
+  void shouldBufferWritesWhileTheDiskIsFullAndResumeWhenSpaceIsFreed() throws IOException {
     store.setCapacity(store.used() + 4000);
     while (stream.end() < 20_000) {
       append(stream.next());
@@ -195,7 +195,7 @@ class JournalTest {
     assertThat(LogFixture.replayed(reopened, 0)).isEqualTo(stream.bytes());
   }
 
-  private void fillForReplicasAlone() throws IOException {
+  private void writeSegmentsAndBase() throws IOException {
     for (int i = 0; i < 4; i++) {
       append(stream.next());
       control(StreamEvent.Kind.ROLL, "");
@@ -208,8 +208,8 @@ class JournalTest {
   }
 
   @Test
-  void shouldMakeRoomOnAFullDiskOfWhatIsKeptForReplicasAlone() throws IOException {
-    fillForReplicasAlone();
+  void shouldDeleteSegmentsRetainedOnlyForReplicasWhenTheDiskIsFull() throws IOException {
+    writeSegmentsAndBase();
     Pin pin = Check.present(log.pin(0), "held");
     store.setCapacity(store.used());
     append(stream.next());
@@ -223,7 +223,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldLeaveABaseUnderWayTheRoomItNeeds() throws IOException {
+  void shouldReserveDiskSpaceForABaseInProgress() throws IOException {
     append(stream.next());
     control(StreamEvent.Kind.BASE_CUT, "");
     drain();
@@ -246,9 +246,9 @@ class JournalTest {
   }
 
   @Test
-  void shouldNeitherStopNorKeepABaseOutForWantOfRoomForTheLedger() throws IOException {
+  void shouldKeepWritingAndAdoptBasesWhenTheLedgerHasNoSpace() throws IOException {
     ledger.full = true;
-    fillForReplicasAlone();
+    writeSegmentsAndBase();
     ReplicationHistory fork =
         log.history().fork(ReplicationId.random(new SplittableRandom(1)), stream.end());
     control(StreamEvent.Kind.REPLICATION_ID, fork);
@@ -262,7 +262,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldFirstWriteWhatAStartHadNoRoomFor() throws IOException {
+  void shouldWriteTheManifestFirstIfTheDiskWasFullAtStartup() throws IOException {
     append(stream.next());
     stop();
     ring.close();
@@ -283,8 +283,8 @@ class JournalTest {
   }
 
   @Test
-  void shouldLetGoAtOnceWhenLessIsToBeKept() throws IOException {
-    fillForReplicasAlone();
+  void shouldDeleteSegmentsImmediatelyWhenRetentionIsLowered() throws IOException {
+    writeSegmentsAndBase();
     control(StreamEvent.Kind.CONFIGURE, LogFixture.OPTIONS.withRetention(0, Long.MAX_VALUE));
     drain();
     assertThat(log.segments()).hasSize(1);
@@ -292,7 +292,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldNeverForceAgainNorCallAnythingDurableAfterAFailedFsync() {
+  void shouldNotRetryOrAdvanceTheDurableOffsetAfterAFailedFsync() {
     append(stream.next());
     control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) offset -> {});
     drain();
@@ -315,7 +315,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldWriteAnewWhatAForceFoundNoRoomForBeforeAnybodyIsToldThatItIsDurable()
+  void shouldRewriteDataAfterFsyncFailsWithEnospcBeforeReportingItDurable()
       throws IOException {
     for (FsyncPolicy policy : List.of(FsyncPolicy.ALWAYS, FsyncPolicy.EVERYSEC)) {
       log.configure(LogFixture.OPTIONS.withFsync(policy));
@@ -344,7 +344,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldEndRatherThanForceAgainWhatMemoryDoesNotHoldAnyMore() {
+  void shouldFailIfDataLostByAFailedFsyncIsNoLongerInTheBacklog() {
     log.configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.NO));
     long before = durable.get();
     store.syncFindsNoRoom = name -> name.startsWith("stream-");
@@ -360,7 +360,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldWriteOnAfterAStopThatWasMeantForTheJournalBefore() throws IOException {
+  void shouldIgnoreAStopEventMeantForThePreviousJournal() throws IOException {
     control(StreamEvent.Kind.STOP, "a journal that gave up before it read this");
     append(stream.next());
     drain();
@@ -370,7 +370,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldNoteHistoryAndDecisionsInTheLedger() {
+  void shouldRecordHistoryChangesAndResyncDecisionsInTheLedger() {
     ReplicationHistory fork =
         log.history().fork(ReplicationId.random(new SplittableRandom(1)), stream.end());
     control(StreamEvent.Kind.REPLICATION_ID, fork);

@@ -96,7 +96,7 @@ class LedgerLossTest {
   /**
    * Waits until the ledger thread is idle, so that its repair cannot race with the file removal.
    */
-  private void awaitLastNote(SegmentedLog log) {
+  private void awaitLastRecord(SegmentedLog log) {
     long segment = log.segments().getLast().name().startOffset();
     await()
         .until(() ->
@@ -107,11 +107,11 @@ class LedgerLossTest {
 
   @ParameterizedTest
   @EnumSource(Loss.class)
-  void shouldKnowEverythingAgainInAnotherLedger(Loss loss) throws IOException {
+  void shouldRebuildALostLedgerWithAllItsState(Loss loss) throws IOException {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     writeSegment(writer);
-    awaitLastNote(log);
+    awaitLastRecord(log);
     loss.of(parent.resolve("log").resolve(LedgerFiles.DIRECTORY));
     writeSegment(writer);
     writeSegment(writer);
@@ -129,7 +129,7 @@ class LedgerLossTest {
   }
 
   @Test
-  void shouldNotBeBelievedWhereThereWasNoRoomToTakeBackWhatItSays() throws IOException {
+  void shouldInvalidateTheLedgerIfAFullDiskPreventsRecordingATruncation() throws IOException {
     Path log = parent.resolve("log");
     FileSegmentStore files = new FileSegmentStore(log);
     AtomicLong room = new AtomicLong(Long.MAX_VALUE);
@@ -160,7 +160,7 @@ class LedgerLossTest {
   }
 
   @Test
-  void shouldLetTheLogGoOnWhereNoLedgerCanBeKept() throws IOException {
+  void shouldNotFailWhenTheLedgerCannotBeWritten() throws IOException {
     FileSegmentStore store = new FileSegmentStore(parent.resolve("log"));
     try (Ledger ledger = ChronicleLedger.in(Environment.SYSTEM, store).open(false)) {
       ledger.append(new LedgerRecord.Started(0, 0));

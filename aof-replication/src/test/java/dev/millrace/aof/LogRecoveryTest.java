@@ -24,7 +24,7 @@ class LogRecoveryTest {
   static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());
 
   private static final RecoveryTerms AS_REPLICA = new RecoveryTerms(false, true);
-  private static final RecoveryTerms WHOLE_OR_NOT_AT_ALL = new RecoveryTerms(true, false);
+  private static final RecoveryTerms REJECT_TRUNCATED = new RecoveryTerms(true, false);
 
   private final TestStream stream = new TestStream(1);
 
@@ -70,7 +70,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_twoMastersThatStartFromCopiesOfOneLogShouldGoOnUnderIdsOfTheirOwn() throws IOException {
+  void l5_twoMastersStartedFromCopiesOfOneAofShouldGetDifferentIds() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     SegmentedLog one = reopen(fixture.store.copy(), fixture.ledger.reopened());
@@ -83,7 +83,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_whoWasLevelShouldBeKnownAfterSeveralStartsWithWritesBetweenThem() throws IOException {
+  void l5_anOldIdShouldStayValidAcrossSeveralRestartsWithWrites() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     ReplicationId first = fixture.log.history().id();
@@ -102,7 +102,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_whatFollowedACleanStopShouldNotCountAsThatHistoryWhenTheLedgerLacksWhoWroteIt()
+  void l5_writesAfterACleanStopShouldNotExtendTheOldHistoryIfTheirIdIsLost()
       throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
@@ -130,7 +130,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_historyForksAtTheRecoveredOffsetAfterAnUncleanStop() throws IOException {
+  void l5_aNewHistoryStartsAtTheRecoveredOffsetAfterAnUncleanStop() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentedLog log = reopen(fixture.store.copy(), fixture.ledger.reopened());
     ReplicationHistory before = fixture.log.history();
@@ -141,7 +141,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldForkOnceMoreAfterACrashThatFollowsACleanStart() throws IOException {
+  void shouldTakeANewIdAfterACrashThatFollowsACleanStart() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     MemoryLedger ledger = fixture.ledger.reopened();
@@ -152,7 +152,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_whoKnowsTheIdBeforeSeveralCrashesMayContinueWhenNothingWasWrittenBetweenThem()
+  void l5_anOldIdShouldStayValidAcrossSeveralCrashesWithoutWrites()
       throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     ReplicationHistory before = fixture.log.history();
@@ -168,7 +168,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldCutTheLastSegmentAtTheLastWholeUnitWhereverItIsTorn() throws IOException {
+  void shouldTruncateATornTailToTheLastCompleteUnit() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     String last = fixture.lastSegment();
     byte[] whole = fixture.store.get(last);
@@ -187,7 +187,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldCutTailsOfZerosAndOfGarbage() throws IOException {
+  void shouldTruncateTrailingZerosAndGarbage() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     String last = fixture.lastSegment();
     byte[] whole = fixture.store.get(last);
@@ -209,7 +209,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldRefuseEveryFlippedBitOfASealedSegmentNamingThePlace() throws IOException {
+  void shouldDetectAnyBitFlipInASealedSegmentAndReportItsLocation() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentInfo sealed = fixture.log.segments().get(1);
     byte[] whole = fixture.store.get(sealed.name().fileName());
@@ -232,7 +232,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldRefuseDamageWhereTheOpenSegmentWasDurable() throws IOException {
+  void shouldRejectCorruptionInTheFsyncedPartOfTheOpenSegment() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.sync();
     fixture.write(stream.next());
@@ -245,7 +245,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldLoadWhatIsThereOfALogThatLostItsDurableEnd() throws IOException {
+  void shouldLoadTheRestOfAnAofThatLostItsFsyncedTail() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     String last = fixture.lastSegment();
@@ -263,7 +263,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldLoadWhatIsBeforeLastSegmentsThatWereLostWhole() throws IOException {
+  void shouldLoadEarlierSegmentsWhenTheLastOnesAreMissing() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     List<SegmentInfo> segments = fixture.log.segments();
@@ -280,7 +280,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldLoadWhatIsBeforeALastSegmentOfWhichOnlyTheNameIsLeft() throws IOException {
+  void shouldLoadEarlierSegmentsWhenTheLastOneIsEmptyOrZeroed() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     List<SegmentInfo> segments = fixture.log.segments();
@@ -305,7 +305,7 @@ class LogRecoveryTest {
       throws IOException {
     String when = "an end at " + expected;
     assertThatThrownBy(
-            () -> reopen(store.copy(), fixture.ledger.reopened().source(), WHOLE_OR_NOT_AT_ALL))
+            () -> reopen(store.copy(), fixture.ledger.reopened().source(), REJECT_TRUNCATED))
         .as(when)
         .isInstanceOf(LogDamagedException.class)
         .hasMessageContaining("aof-load-truncated is no");
@@ -355,7 +355,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldRebuildALostLedgerAndRefuseWhatIsNoCommand() throws IOException {
+  void shouldRebuildALostLedgerAndRejectMalformedCommands() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentedLog log = reopen(fixture.store.copy(), lost());
     assertThat(log.recovery().report()).anyMatch(line -> line.contains("ledger is missing"));
@@ -374,7 +374,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldWriteALostManifestAnew() throws IOException {
+  void shouldRecreateAMissingManifest() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     MemoryStore store = fixture.store.copy();
     store.delete(MANIFEST);
@@ -421,7 +421,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldBeginTheSuccessorOfASealedLastSegment() throws IOException {
+  void shouldOpenANewSegmentIfTheLastOneIsSealed() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     sealWithoutSuccessor(fixture);
     SegmentedLog log = reopen(fixture.store.copy(), fixture.ledger.reopened());
@@ -494,7 +494,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldReplaceTheWholeLogOrNotAtAllWhereverTheReplacementIsInterrupted() throws IOException {
+  void shouldReplaceTheAofAtomicallyDespiteACrashAtAnyStep() throws IOException {
     ReplicationHistory theirs =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(9)));
     // Restart at an offset inside an old segment, and at the start of one.
@@ -550,7 +550,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldNotRecoverFromALogKeptForReplicasOnly() throws IOException {
+  void shouldNotRecoverFromAnAofKeptForReplicasOnly() throws IOException {
     MemoryStore store = new MemoryStore();
     MemoryLedger ledger = new MemoryLedger(List.of());
     ReplicationHistory history =
@@ -568,7 +568,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldEndWhereItIsToldWhenItIsTruncated() throws IOException {
+  void shouldRecoverAfterTruncationAtTheReportedOffset() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentInfo middle = fixture.log.segments().get(1);
     MemoryStore store = fixture.store.copy();

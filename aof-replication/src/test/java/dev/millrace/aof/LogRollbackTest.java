@@ -61,7 +61,7 @@ class LogRollbackTest {
   }
 
   /** The discarded writes, reassembled from the cut files. */
-  private static byte[] givenUp(MemoryStore store) {
+  private static byte[] discardedBytes(MemoryStore store) {
     List<CutName> cuts = new ArrayList<>();
     store.files().forEach(name -> CutName.parse(name).ifPresent(cuts::add));
     cuts.sort(Comparator.comparingLong(CutName::from));
@@ -77,7 +77,7 @@ class LogRollbackTest {
   /** Covers divergence points inside and at the start of the last two segments. */
   @ParameterizedTest
   @ValueSource(strings = {"last", "middle", "start of last", "start of middle"})
-  void theLogShouldEndAtTheForkAndKeepTheRestApart(String where) throws IOException {
+  void shouldTruncateAtTheDivergencePointAndSaveTheDiscardedWrites(String where) throws IOException {
     LogFixture fixture = written(3);
     long last = fixture.log.segments().get(2).range().start();
     long middle = fixture.log.segments().get(1).range().start();
@@ -96,7 +96,7 @@ class LogRollbackTest {
     assertThat(fixture.log.writtenOffset()).isEqualTo(fork.offset());
     assertThat(fixture.log.openSegmentStart()).isEqualTo(fork.offset());
     assertThat(LogFixture.replayed(fixture.log, 0)).isEqualTo(stream.bytes(0, fork.offset()));
-    assertThat(givenUp(fixture.store)).isEqualTo(stream.bytes(fork.offset(), stream.end()));
+    assertThat(discardedBytes(fixture.store)).isEqualTo(stream.bytes(fork.offset(), stream.end()));
     assertThat(fixture.log.bases()).allMatch(base -> base.offset() <= fork.offset());
     assertThat(fixture.log.history().idIsOwn()).isFalse();
 
@@ -117,11 +117,11 @@ class LogRollbackTest {
     expected.writeBytes(stream.bytes(from, fork.offset()));
     expected.writeBytes(masters.bytes());
     assertThat(LogFixture.replayed(again, from)).isEqualTo(expected.toByteArray());
-    assertThat(givenUp(fixture.store)).isEqualTo(stream.bytes(fork.offset(), stream.end()));
+    assertThat(discardedBytes(fixture.store)).isEqualTo(stream.bytes(fork.offset(), stream.end()));
   }
 
   @Test
-  void withoutRoomForTheCopyTheLogShouldStayAsItWas() throws IOException {
+  void shouldLeaveTheAofUnchangedIfThereIsNoSpaceToSaveDiscardedWrites() throws IOException {
     LogFixture fixture = written(1);
     stop(fixture);
     ForkPoint fork = forkIn(fixture, stream.end() - 200);
@@ -135,13 +135,13 @@ class LogRollbackTest {
     SegmentedLog again =
         LogFixture.open(fixture.store, fixture.ledger.reopened(), LogFixture.OPTIONS);
     assertThat(again.recovery().end()).isEqualTo(stream.end());
-    assertThat(givenUp(fixture.store)).isEmpty();
+    assertThat(discardedBytes(fixture.store)).isEmpty();
   }
 
   /** Cuts the power before every disk operation, several times each with different data loss. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})
-  void l5_aPowerCutShouldLeaveTheLogBeforeOrAfterTheRollback(int seed) throws IOException {
+  void l5_aRollbackShouldBeAtomicAcrossAPowerCut(int seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     LogFixture fixture = written(3);
     stop(fixture);
@@ -175,7 +175,7 @@ class LogRollbackTest {
       assertThat(log.history().validUpTo(before.id())).as(as).isEqualTo(end);
       assertThat(log.notes().times()).as(as).allMatch(time -> time.offset() <= end);
       boolean done = end == fork.offset();
-      assertThat(givenUp(disks.get(i)))
+      assertThat(discardedBytes(disks.get(i)))
           .as(as)
           .isEqualTo(done ? stream.bytes(end, stream.end()) : new byte[0]);
       assertThat(disks.get(i).files()).as(as).noneMatch(name -> name.startsWith("rollback-"));

@@ -41,7 +41,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_aCommandThatContradictsItsProofShouldBeTruncated() throws IOException {
+  void l5_aCommandThatFailsItsChecksumShouldBeTruncated() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(LONG_SET)));
     long command = stream.end();
@@ -54,7 +54,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_aProofShouldCountAlsoFromThePreviousSegment() throws IOException {
+  void l5_aCommandChecksumInThePreviousSegmentShouldStillApply() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(LONG_SET)));
     fixture.writer.roll(0);
@@ -66,7 +66,7 @@ class LostSectorTest {
   }
 
   @Test
-  void zerosThatMatchTheirProofShouldBeKeptWithoutADoubt() throws IOException {
+  void zerosThatMatchTheirChecksumShouldBeKeptWithoutAWarning() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(ZEROS_SET)));
     fixture.write(stream.add(ZEROS_SET));
@@ -78,7 +78,7 @@ class LostSectorTest {
   }
 
   @Test
-  void aProofThatLostItsCommandShouldSayNothingOfTheNextOne() throws IOException {
+  void anOrphanedChecksumShouldNotApplyToALaterCommand() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(ZEROS_SET)));
     fixture.write(stream.add(TestStream.select(0)));
@@ -89,7 +89,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_zerosWithoutAProofShouldBeKeptAndReportedUntilTheDoubtIsResolved() throws IOException {
+  void l5_unverifiedZerosShouldBeKeptAndReportedUntilTheMarkerIsDeleted() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long command = stream.end();
     fixture.write(stream.add(LONG_SET));
@@ -115,7 +115,7 @@ class LostSectorTest {
   }
 
   @Test
-  void zerosThatAClientWroteShouldNotHideALaterDoubt() throws IOException {
+  void zerosThatAClientWroteShouldNotHideALaterLostSector() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long first = stream.end();
     fixture.write(stream.add(ZEROS_SET));
@@ -133,7 +133,7 @@ class LostSectorTest {
   }
 
   @Test
-  void zerosWithoutAProofShouldRaiseNoDoubtOnceTheyAreChecksummed() throws IOException {
+  void zerosCoveredByALedgerChecksumShouldNotBeReported() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(ZEROS_SET));
     fixture.writer.finish(0);
@@ -143,7 +143,7 @@ class LostSectorTest {
   }
 
   @Test
-  void aWriteShouldEndWithASectorOrWithAUnitButNotWithABlockOfTheBacklog() throws IOException {
+  void writesShouldEndAtSectorOrUnitBoundariesNotAtBacklogBlockBoundaries() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     fixture.write(stream.add(TestStream.select(0)));
     fixture.writer.roll(0);

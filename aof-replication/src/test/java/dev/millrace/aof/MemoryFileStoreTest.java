@@ -28,7 +28,7 @@ class MemoryFileStoreTest {
   private long millis = 1_000_000;
 
   @Test
-  void l7_holdsNoMoreThanSomebodyReads() throws IOException {
+  void l7_retainsOnlyFilesThatAReaderHasPinned() throws IOException {
     ReplicationHistory history =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(1)));
     SegmentedLog log =
@@ -66,7 +66,7 @@ class MemoryFileStoreTest {
   }
 
   @Test
-  void shouldHaveScratchFilesInMemoryOnlyWhereTheDiskIsFull(@TempDir Path directory)
+  void shouldPutScratchFilesInMemoryOnlyWhenTheDiskIsFull(@TempDir Path directory)
       throws IOException {
     for (long roomBytes : new long[] {1L << 30, 0}) {
       try (FileChannel file = ScratchFile.open(directory, roomBytes)) {
@@ -94,7 +94,7 @@ class MemoryFileStoreTest {
   }
 
   @Test
-  void shouldKnowItsFilesByTheirNames() throws IOException {
+  void shouldCreateRenameAndListFiles() throws IOException {
     MemoryFileStore store = new MemoryFileStore();
     try (SegmentFile file = store.create("a")) {
       file.write(ByteBuffer.wrap(new byte[] {7}), 0);

@@ -12,14 +12,14 @@ import java.util.random.RandomGenerator;
 class MemoryLedger implements Ledger {
   private final List<LedgerRecord> before;
   private final List<LedgerRecord> all;
-  private int forced;
+  private int synced;
   private boolean aside;
   boolean full;
 
   MemoryLedger(List<LedgerRecord> before) {
     this.before = List.copyOf(before);
     this.all = new ArrayList<>(before);
-    this.forced = all.size();
+    this.synced = all.size();
   }
 
   /** A source that returns this ledger, or an empty one if a fresh ledger is requested. */
@@ -49,7 +49,7 @@ class MemoryLedger implements Ledger {
 
   MemoryLedger afterPowerCut(RandomGenerator chance) {
     return new MemoryLedger(
-        aside ? List.of() : all.subList(0, chance.nextInt(forced, all.size() + 1)));
+        aside ? List.of() : all.subList(0, chance.nextInt(synced, all.size() + 1)));
   }
 
   @Override
@@ -76,7 +76,7 @@ class MemoryLedger implements Ledger {
   @Override
   public void syncWhereThereIsRoom() {
     if (!full) {
-      forced = all.size();
+      synced = all.size();
     }
   }
 

@@ -76,8 +76,8 @@ final class MemoryStore implements SegmentStore {
   private record Link(@Nullable String removed, @Nullable String added, @Nullable Inode inode) {}
 
   private final Map<String, Inode> names = new TreeMap<>();
-  private final Map<String, Inode> forcedNames = new TreeMap<>();
-  private final List<Link> unforcedLinks = new ArrayList<>();
+  private final Map<String, Inode> syncedNames = new TreeMap<>();
+  private final List<Link> unsyncedLinks = new ArrayList<>();
   private long capacity = Long.MAX_VALUE;
   private int openFiles;
   Observer observer = operation -> {};
@@ -103,9 +103,9 @@ final class MemoryStore implements SegmentStore {
   /** Returns one possible state of the disk after a power cut. */
   MemoryStore afterPowerCut(RandomGenerator chance) {
     MemoryStore left = new MemoryStore();
-    Map<String, Inode> survived = new TreeMap<>(forcedNames);
+    Map<String, Inode> survived = new TreeMap<>(syncedNames);
     int luck = chance.nextInt(0, 101);
-    for (Link link : unforcedLinks) {
+    for (Link link : unsyncedLinks) {
       if (chance.nextInt(100) < luck) {
         if (link.removed != null) {
           survived.remove(link.removed);
@@ -155,7 +155,7 @@ final class MemoryStore implements SegmentStore {
     inode.content = content.clone();
     inode.forced = inode.content.clone();
     names.put(name, inode);
-    forcedNames.put(name, inode);
+    syncedNames.put(name, inode);
   }
 
   byte[] get(String name) {
@@ -198,7 +198,7 @@ final class MemoryStore implements SegmentStore {
     }
     Inode inode = new Inode();
     names.put(name, inode);
-    unforcedLinks.add(new Link(null, name, inode));
+    unsyncedLinks.add(new Link(null, name, inode));
     return new File(name, inode);
   }
 
@@ -224,7 +224,7 @@ final class MemoryStore implements SegmentStore {
       throw new FileNotFoundException(from);
     }
     names.put(to, inode);
-    unforcedLinks.add(new Link(from, to, inode));
+    unsyncedLinks.add(new Link(from, to, inode));
   }
 
   @Override
@@ -232,7 +232,7 @@ final class MemoryStore implements SegmentStore {
     if (names.containsKey(name)) {
       observer.before("delete " + name);
       names.remove(name);
-      unforcedLinks.add(new Link(name, null, null));
+      unsyncedLinks.add(new Link(name, null, null));
     }
   }
 
@@ -246,9 +246,9 @@ final class MemoryStore implements SegmentStore {
   @Override
   public void syncDirectory() throws IOException {
     observer.before("sync directory");
-    forcedNames.clear();
-    forcedNames.putAll(names);
-    unforcedLinks.clear();
+    syncedNames.clear();
+    syncedNames.putAll(names);
+    unsyncedLinks.clear();
   }
 
   @Override

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the formats of file names and the manifest, which must never change. */
 class NamesTest {
   @Test
-  void shouldNameSegmentsByTwentyDigits() {
+  void shouldNameSegmentsByTheirTwentyDigitOffset() {
     SegmentName name = new SegmentName(123);
     assertThat(name.fileName()).isEqualTo("stream-00000000000000000123.aof");
     assertThat(SegmentName.parse(name.fileName())).contains(name);
@@ -33,7 +33,7 @@ class NamesTest {
         "base-0.rdb",
         ""
       })
-  void shouldNotTakeOtherFilesForSegments(String fileName) {
+  void shouldNotParseOtherFileNamesAsSegments(String fileName) {
     assertThat(SegmentName.parse(fileName)).isEmpty();
   }
 

@@ -33,19 +33,19 @@ class PowerCutTest {
 
   @ParameterizedTest
   @ValueSource(longs = 0)
-  void shouldKeepWhatWasDurableAndInventNothingWhereverThePowerIsCut(long seed) throws IOException {
+  void shouldRecoverAValidPrefixWithAllDurableDataAfterAnyPowerCut(long seed) throws IOException {
     cutPowerEverywhere(seed);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   @Tag("long")
-  void shouldKeepWhatWasDurableWithTheRemainingSeeds(long seed) throws IOException {
+  void shouldRecoverAllDurableDataWithMoreSeeds(long seed) throws IOException {
     cutPowerEverywhere(seed);
   }
 
   @Test
-  void shouldRewriteWhatAnFsyncHadFailedForBeforeTheProcessWasKilled() throws IOException {
+  void shouldRewriteDataAtStartupIfItsFsyncFailedBeforeTheCrash() throws IOException {
     TestStream units = new TestStream(1);
     LogFixture fixture = LogFixture.fresh();
     fixture.write(units.add(TestStream.select(0)));
@@ -180,11 +180,11 @@ class PowerCutTest {
     SegmentedLog second = LogFixture.open(again, ledger.reopened(), LogFixture.OPTIONS);
     assertThat(second.recovery().end()).as(when).isEqualTo(recovery.end());
     assertThat(second.recovery().cutBytes()).as(when).isZero();
-    checkSecondLife(again, ledger.reopened(), from, when, seed);
+    checkWritesAfterRecovery(again, ledger.reopened(), from, when, seed);
   }
 
   /** Checks that writes after recovery survive and do not conflict with stale ledger records. */
-  private void checkSecondLife(
+  private void checkWritesAfterRecovery(
       MemoryStore store, MemoryLedger ledger, long from, String when, long seed)
       throws IOException {
     LogFixture fixture = new LogFixture(store, ledger, LogFixture.OPTIONS);

@@ -24,13 +24,13 @@ class RateLimitTest {
           rate::get);
 
   @Test
-  void shouldNeitherCutNorDelayAnythingWithoutALimit() {
+  void shouldNotSplitOrDelaySendsWithoutALimit() {
     assertThat(limit.step(MEGABYTE)).isEqualTo(MEGABYTE);
     assertThat(limit.done(1000 * MEGABYTE)).isZero();
   }
 
   @Test
-  void shouldSendNoMoreThanTheLimitInTheLongRunWhoeverSends() {
+  void shouldKeepTheAverageRateAtTheLimit() {
     rate.set(10 * MEGABYTE);
     long began = now.get();
     long sent = 0;
@@ -44,7 +44,7 @@ class RateLimitTest {
   }
 
   @Test
-  void shouldMakeUpForWakingALittleLate() {
+  void shouldCompensateForSlightlyLateWakeUps() {
     rate.set(64 * MEGABYTE);
     long began = now.get();
     for (long sent = 0; sent < 64 * MEGABYTE; sent += RateLimit.STEP_BYTES) {
@@ -54,7 +54,7 @@ class RateLimitTest {
   }
 
   @Test
-  void shouldNotMakeUpForALongPauseInABurst() {
+  void shouldNotBurstAfterALongPause() {
     rate.set(MEGABYTE);
     limit.done(RateLimit.STEP_BYTES);
     now.addAndGet(60 * SECOND);
@@ -63,7 +63,7 @@ class RateLimitTest {
   }
 
   @Test
-  void shouldSendLittleAtATimeUnderASmallLimit() {
+  void shouldUseSmallStepsUnderALowLimit() {
     rate.set(1600);
     assertThat(limit.step(MEGABYTE)).isEqualTo(100);
     assertThat(limit.step(60)).isEqualTo(60);

@@ -110,7 +110,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldReadTheWholeLedgerWhileARestartPutsItsOldGenerationAway() throws Exception {
+  void shouldReadTheWholeLedgerWhileARestartRemovesItsOldGeneration() throws Exception {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
@@ -139,7 +139,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldBeginAnewWithALedgerThatIsGoneOrRuined() throws IOException {
+  void shouldRebuildACorruptLedger() throws IOException {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 2);
@@ -166,7 +166,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldInspectBesideARunningServerAndFindTheFirstDamagedPlace() throws IOException {
+  void shouldInspectALiveAofAndLocateTheFirstCorruption() throws IOException {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
@@ -193,7 +193,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldDoWithoutWhatAFileSystemHasNot() throws IOException {
+  void shouldTolerateAFileSystemWithoutDirectoryFsyncOrFreeSpaceInfo() throws IOException {
     // Like some network and FUSE file systems, /proc has no directory fsync and reports no
     // capacity.
     FileSegmentStore odd = FileSegmentStore.existing(Path.of("/proc"));
@@ -220,7 +220,7 @@ class RealDiskTest {
   }
 
   @Test
-  void anInterruptCostsAFileNeitherAWriteNorAForce() throws IOException {
+  void anInterruptShouldNotAbortAWriteOrAnFsync() throws IOException {
     FileSegmentStore store = new FileSegmentStore(directory());
     try (SegmentFile file = store.create("any")) {
       Thread.currentThread().interrupt();
@@ -232,7 +232,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldRefuseALogForReplicasInADirectoryThatARestartRecoversFrom() throws IOException {
+  void shouldRefuseAReplicaOnlyAofInTheDirectoryOfAPersistentAof() throws IOException {
     SegmentedLog log = open();
     stop(log, new DirectWriter(log));
     assertThatThrownBy(() ->
@@ -249,13 +249,13 @@ class RealDiskTest {
     write(writer, stream.add(TestStream.select(0)));
     write(writer, stream.add(TestStream.command("SET", "the-last", "word")));
     stop(log, writer);
-    assertThat(askRedis("GET", "the-last")).isEqualTo("word");
-    int expected = Integer.parseInt(askRedis("DBSIZE"));
+    assertThat(queryRedis("GET", "the-last")).isEqualTo("word");
+    int expected = Integer.parseInt(queryRedis("DBSIZE"));
     assertThat(expected).isBetween(10, 60);
   }
 
   /** Starts redis-server on a copy of the directory, runs one command, and stops it. */
-  private String askRedis(String... question) throws Exception {
+  private String queryRedis(String... question) throws Exception {
     Path redis = Files.createTempDirectory(parent, "redis");
     Path copy = Files.createDirectory(redis.resolve("appendonlydir"));
     try (Stream<Path> files = Files.list(directory())) {

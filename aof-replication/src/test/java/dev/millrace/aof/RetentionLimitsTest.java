@@ -103,7 +103,7 @@ class RetentionLimitsTest {
   }
 
   @Test
-  void anExplicitSizeShouldCountTheFormerBaseAndNotFollowTheNewest() {
+  void anExplicitSizeShouldIncludeTheOldBaseAndNotScaleWithTheNewest() {
     LogOptions explicit = AUTO.withRetention(3 * GB, Long.MAX_VALUE);
     assertThat(afterTwoBases(explicit, 100 * GB, 2 * GB).heldBytes()).isEqualTo(GB);
   }
@@ -121,7 +121,7 @@ class RetentionLimitsTest {
   }
 
   @Test
-  void theHeadroomShouldBeWhatIsLeftOfSizeAndTime() {
+  void theHeadroomShouldBeTheRemainingRetentionSizeAndTime() {
     Volume volume =
         afterTwoBases(AUTO.withRetention(LogOptions.AUTO_RETENTION, 60_000), 100 * GB, 2 * GB);
     Segment segment = volume.segments.getLast();

@@ -38,7 +38,7 @@ class RetentionTest {
   }
 
   @Test
-  void shouldKeepWhatARestartNeedsWhateverTheLimits() throws IOException {
+  void shouldKeepSegmentsNeededForRecoveryRegardlessOfLimits() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     assertThat(fixture.log.segments()).hasSize(5);
@@ -49,7 +49,7 @@ class RetentionTest {
   }
 
   @Test
-  void shouldKeepWhatAFollowerHasNotReadWhileTheVolumeHasRoom() throws IOException {
+  void shouldKeepAFollowersUnreadSegmentsWhileTheVolumeHasSpace() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     long second = fixture.log.segments().get(1).range().start();
@@ -83,7 +83,7 @@ class RetentionTest {
   }
 
   @Test
-  void shouldKeepNoMoreForReplicasThanTheVolumeHasLeft() throws IOException {
+  void shouldLimitHistoryForReplicasToTheVolumesFreeSpace() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS);
     adoptBase(fixture, stream.end());
@@ -105,7 +105,7 @@ class RetentionTest {
   }
 
   @Test
-  void aBaseThatWasReplacedShouldStayAsLongAsTheLimitHasRoomForIt() throws IOException {
+  void anOldBaseShouldBeKeptWhileItFitsInTheRetentionSize() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture =
         new LogFixture(
@@ -151,7 +151,7 @@ class RetentionTest {
   }
 
   @Test
-  void l3_aSlowReaderShouldGiveWayToTheVolumeAndBeToldSo() throws IOException {
+  void l3_aSlowReaderShouldLoseItsPinAndGetAnErrorWhenTheVolumeIsFull() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     SegmentSource slow = Check.present(fixture.log.openTransfer(0), "held");
@@ -168,7 +168,7 @@ class RetentionTest {
   }
 
   @Test
-  void l3_theServersOwnPinShouldOutlastAFullVolume() throws IOException {
+  void l3_anInternalPinShouldNotBeRevokedWhenTheVolumeIsFull() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     Pin own = Check.present(fixture.log.pin(0), "held");
@@ -184,7 +184,7 @@ class RetentionTest {
   }
 
   @Test
-  void aFormerBaseShouldGoBeforeAReplicaAndAReplicaBeforeANewBase() throws IOException {
+  void shouldFreeSpaceByDeletingTheOldBaseBeforeRevokingAReplicasPin() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS.withBasesKept(2));
     Pin replica = Check.present(fixture.log.pinForReader(0), "held");
@@ -204,7 +204,7 @@ class RetentionTest {
   }
 
   @Test
-  void aDisconnectedReplicaShouldMissTheRetentionSizeHoweverFarBehindItWas() throws IOException {
+  void retentionForAnAbsentReplicaShouldCountOnlyBytesSinceItDisconnected() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogOptions.DEFAULTS.withRetention(50, Long.MAX_VALUE));
     fixture.log.claim(List.of(Claim.connectedAt(1)));
@@ -302,7 +302,7 @@ class RetentionTest {
   }
 
   @Test
-  void l4_aBaseBeingWrittenPinsTheLogAtItsOffset() throws IOException {
+  void l4_aBaseBeingWrittenPinsTheAofAtItsOffset() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     long first = fixture.log.segments().get(1).range().start();
@@ -316,7 +316,7 @@ class RetentionTest {
   }
 
   @Test
-  void l8_rottenSegmentIsNeverServed() throws IOException {
+  void l8_corruptSegmentIsNeverServed() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS);
     SegmentInfo second = fixture.log.segments().get(1);

@@ -62,7 +62,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void l1_aSourceReadsTheStreamFromAnyOffsetInEitherForm() throws IOException {
+  void l1_aSourceReadsPlainAndCompressedSegmentsFromAnyOffset() throws IOException {
     compressedHistory(LARGE);
     for (SegmentedLog each : List.of(log, reopen(store.copy()))) {
       for (long from : new long[] {0, 1, FRAME - 1, FRAME, LARGE, stream.end() - 1}) {
@@ -150,7 +150,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void onANearlyFullDiskItTakesAtMostHalfOfTheFreeSpace() throws IOException {
+  void compressionUsesAtMostHalfOfTheFreeSpace() throws IOException {
     segment(LARGE);
     base();
     long used = store.used();
@@ -165,7 +165,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void l3_aSegmentKeepsItsFileWhileASourceIsInIt() throws IOException {
+  void l3_aPlainSegmentIsNotReplacedWhileItIsBeingRead() throws IOException {
     segment(SMALL);
     base();
     try (SegmentSource source = source(log, 0)) {
@@ -239,7 +239,7 @@ class SegmentCompressionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"decoded", "stored", "scrubbed", "after a start"})
-  void l8_aDecayedFrameIsNamedAndNeverSent(String how) throws IOException {
+  void l8_aCorruptFrameIsReportedAndNeverSent(String how) throws IOException {
     compressedHistory(LARGE);
     int second = (int) CompressedIndex.read(store, FIRST).table().position(1);
     store.decay(FIRST.compressedFileName(), second + 500);
@@ -264,7 +264,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void aTruncatedFileIsReportedAndCostsOnlyTheHistoryUpToIt() throws IOException {
+  void aTruncatedFileIsReportedAndLaterHistoryIsKept() throws IOException {
     compressedHistory(SMALL);
     SegmentInfo second = log.segments().get(1);
     String name = second.name().compressedFileName();
@@ -304,7 +304,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void theHistorySurvivesTheLossOfTheLedgerAndTheStartAfterIt() throws IOException {
+  void compressedSegmentsSurviveLedgerLossAndTheNextRestart() throws IOException {
     compressedHistory(SMALL);
     MemoryStore disk = store.copy();
     MemoryLedger rebuilt = new MemoryLedger(List.of());
@@ -316,7 +316,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void aStartFromTheFormerBaseExpandsWhatItLists() throws IOException {
+  void recoveryFromTheOldBaseDecompressesTheSegmentsAfterIt() throws IOException {
     compressedHistory(SMALL);
     MemoryStore disk = withoutNewestBase();
 
@@ -330,7 +330,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void aCorruptSegmentStopsThatStartUntilTheAofIsTruncated() throws IOException {
+  void aCorruptSegmentBlocksRecoveryFromTheOldBaseUntilTruncated() throws IOException {
     compressedHistory(SMALL);
     SegmentName second = log.segments().get(1).name();
     store.decay(second.compressedFileName(), 100);
@@ -344,7 +344,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void truncationInsideACompressedSegmentExpandsIt() throws IOException {
+  void truncationInsideACompressedSegmentDecompressesIt() throws IOException {
     compressedHistory(SMALL);
     long offset = log.segments().get(1).range().start() + 1000;
 
@@ -354,7 +354,7 @@ class SegmentCompressionTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1000})
-  void aRollbackExpandsWhatItListsWhereverThePowerIsCut(int afterBase) throws IOException {
+  void aRollbackIntoACompressedSegmentSurvivesAPowerCutAtAnyStep(int afterBase) throws IOException {
     compressedHistory(SMALL);
     long end = stream.boundaryBefore(log.bases().getLast().offset() + afterBase);
     fixture.writer.finish(0);
@@ -383,7 +383,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void aRollbackWithoutSpaceToExpandChangesNothing() throws IOException {
+  void aRollbackWithoutSpaceToDecompressChangesNothing() throws IOException {
     compressedHistory(LARGE);
     store.setCapacity(store.used() + (1 << 20) + LARGE / 2);
     ForkPoint fork = new ForkPoint(log.history().id(), log.bases().getLast().offset());

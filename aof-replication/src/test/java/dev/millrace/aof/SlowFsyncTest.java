@@ -165,7 +165,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void shouldAnswerARequestForAnFsyncOnlyWhenItIsDone() throws Exception {
+  void shouldCompleteASyncRequestOnlyAfterTheFsync() throws Exception {
     fill(2);
     List<Long> answers = new ArrayList<>();
     control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) answers::add);
@@ -177,7 +177,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void shouldCompleteEverythingThatWaitsBeforeItStops() throws Exception {
+  void shouldCompletePendingFsyncsBeforeStopping() throws Exception {
     fill(3);
 
     control(StreamEvent.Kind.STOP, journal);
@@ -193,7 +193,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void shouldFailWhenAnFsyncOfTheOtherThreadHasFailed() throws Exception {
+  void shouldFailWhenABackgroundFsyncFails() throws Exception {
     fill(2);
     store.syncFails = name -> true;
     letTheDiskCatchUp();

@@ -18,7 +18,7 @@ class StartOnFullDiskTest {
   private final TestStream stream = new TestStream(1);
 
   @Test
-  void shouldBeOpenedOnAFullDiskWhateverAStopHasLeftThere() throws IOException {
+  void shouldOpenOnAFullDiskAfterACrashAtAnyStep() throws IOException {
     expectToBeOpenedOnAFullDisk(new MemoryStore(), new MemoryLedger(List.of()));
     for (String step : List.of("sealed", "create stream", "sync directory", "rename temp_")) {
       LogFixture fixture = LogFixture.threeSegments(stream);
@@ -37,7 +37,7 @@ class StartOnFullDiskTest {
   }
 
   @Test
-  void l2_whatAStartOnAFullDiskCallsDurableShouldSurviveAPowerCut() throws IOException {
+  void l2_dataReportedDurableAtStartupOnAFullDiskShouldSurviveAPowerCut() throws IOException {
     LogFixture killed = LogFixture.threeSegments(stream);
     killed.write(stream.next());
     killed.store.setCapacity(killed.store.used());

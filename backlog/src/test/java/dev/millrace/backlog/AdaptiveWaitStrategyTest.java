@@ -25,7 +25,7 @@ class AdaptiveWaitStrategyTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 8})
-  void shouldNotMissAWakeUpHoweverOftenItSleeps(int processors) throws Exception {
+  void shouldNeverMissAWakeUp(int processors) throws Exception {
     // Ping-pong without deadlines: a single missed wake-up would hang the test.
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM, processors);
     AtomicLong turn = new AtomicLong();
@@ -53,7 +53,7 @@ class AdaptiveWaitStrategyTest {
 
   @Test
   @Tag("long")
-  void shouldEndAtTheDeadlineWhenNothingComes() {
+  void shouldTimeOutAtTheDeadline() {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM);
     long start = System.nanoTime();
     assertThat(waiting.await(() -> false, start + SECOND / 50)).isFalse();
@@ -86,7 +86,7 @@ class AdaptiveWaitStrategyTest {
   }
 
   @Test
-  void shouldNotUseTheProcessorWhileWaiting() throws Exception {
+  void shouldNotSpinWhileWaiting() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM, 2);
     AtomicBoolean done = new AtomicBoolean();
     AtomicLong looks = new AtomicLong();
@@ -109,7 +109,7 @@ class AdaptiveWaitStrategyTest {
   }
 
   @Test
-  void shouldNeitherEndNorSpinWhenInterrupted() throws Exception {
+  void shouldKeepWaitingWithoutSpinningWhenInterrupted() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM);
     AtomicBoolean done = new AtomicBoolean();
     AtomicBoolean interruptedAfter = new AtomicBoolean(true);
@@ -130,7 +130,7 @@ class AdaptiveWaitStrategyTest {
   }
 
   @Test
-  void shouldAlertTheProcessorsOfARing() throws Exception {
+  void shouldWakeAConsumerWhenItsBarrierIsAlerted() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM);
     RingBuffer<StreamEvent> ring = RingBuffer.createSingleProducer(StreamEvent::new, 8, waiting);
     SequenceBarrier barrier = ring.newBarrier();
@@ -155,7 +155,7 @@ class AdaptiveWaitStrategyTest {
   }
 
   @Test
-  void shouldWaitForTheConsumerBeforeItInAChain() throws Exception {
+  void shouldWaitForTheUpstreamConsumer() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM);
     RingBuffer<StreamEvent> ring = RingBuffer.createSingleProducer(StreamEvent::new, 8, waiting);
     Sequence before = new Sequence();

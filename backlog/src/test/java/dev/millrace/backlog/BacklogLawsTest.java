@@ -13,7 +13,7 @@ class BacklogLawsTest {
   private static final int BLOCK = 4096;
 
   @Test
-  void l2_readersGetEveryByteOnceAndNothingPastThePublished() {
+  void l2_readersGetEveryByteOnceAndNothingPastThePublishedOffset() {
     try (Backlog backlog = new Backlog(1234, 50 * BLOCK, BLOCK, 100 * BLOCK);
         BacklogReader reader = requireNonNull(backlog.openReader(1234))) {
       long expected = 1234;
@@ -44,7 +44,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l3_whatAHoldKeepsIsNeverTrimmed() {
+  void l3_heldBytesAreNeverTrimmed() {
     try (Backlog backlog = new Backlog(0, 0, BLOCK, 4 * BLOCK)) {
       Hold journal = backlog.hold(0);
       Hold second = backlog.hold(0);
@@ -72,7 +72,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l3_aReferencedBlockIsNeverUsedAgain() {
+  void l3_aBlockIsNotReusedWhileReferenced() {
     try (Backlog backlog = new Backlog(0, 0, BLOCK, 4 * BLOCK)) {
       BlockSlice slice;
       try (BacklogReader reader = requireNonNull(backlog.openReader(0))) {
@@ -127,7 +127,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l7_roomIsMadeBeforeMoreIsTakenOnceTheHoldHasCaughtUp() {
+  void l7_trimsToTheLimitBeforeAcceptingWritesAfterAHoldCatchesUp() {
     try (Backlog backlog = new Backlog(0, 0, BLOCK, 12 * BLOCK);
         Hold journal = backlog.hold(0)) {
       BacklogTest.fill(backlog, 40 * BLOCK);
@@ -158,7 +158,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l7_blocksStillReadAfterTrimmingCountToo() {
+  void l7_trimmedBlocksThatAreStillReferencedCountTowardTheLimit() {
     try (Backlog backlog = new Backlog(0, 0, BLOCK, 4 * BLOCK)) {
       List<BlockSlice> slices = new ArrayList<>();
       BacklogReader reader = requireNonNull(backlog.openReader(0));

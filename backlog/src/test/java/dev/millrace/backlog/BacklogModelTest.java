@@ -76,7 +76,7 @@ class BacklogModelTest {
         case 6, 7 -> read();
         case 8 -> releaseSlice();
         case 9 -> closeReader();
-        case 10 -> holdOrLetGo();
+        case 10 -> updateHolds();
         default -> changeRetention();
       }
     }
@@ -146,7 +146,7 @@ class BacklogModelTest {
       }
     }
 
-    private void holdOrLetGo() {
+    private void updateHolds() {
       if (holds.size() < 3 && random.nextBoolean()) {
         long offset = random.nextLong(start, published + 1);
         long from = backlog.held().start();

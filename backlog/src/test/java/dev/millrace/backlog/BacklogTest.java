@@ -141,7 +141,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldTellAReaderThatFellBehind() {
+  void shouldReportThatAReaderFellBehind() {
     try (Backlog backlog = new Backlog(0, 0, BLOCK, 20 * BLOCK);
         BacklogReader reader = requireNonNull(backlog.openReader(0))) {
       fill(backlog, 10);
@@ -177,7 +177,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldUseTrimmedBlocksAgainWithoutMappingMore() {
+  void shouldReuseTrimmedBlocksWithoutMappingMoreMemory() {
     try (Backlog backlog = new Backlog(0, 2 * BLOCK, BLOCK, 10 * BLOCK)) {
       fill(backlog, 20 * BLOCK);
       backlog.publish();
@@ -216,7 +216,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldLeaveBlocksToTheirReadersWhenClosed() {
+  void shouldKeepReferencedBlocksReadableAfterClose() {
     Backlog backlog = new Backlog(0, 2 * BLOCK, BLOCK, 10 * BLOCK);
     BacklogReader reader = requireNonNull(backlog.openReader(0));
     append(backlog, "still here");
@@ -235,7 +235,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldGiveBuffersThatAChannelWritesAsTheyAre(@TempDir Path directory) throws IOException {
+  void shouldReturnBuffersThatAChannelCanWriteDirectly(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("segment");
     try (Backlog backlog = new Backlog(4000, 10 * BLOCK, BLOCK, 20 * BLOCK);
         BacklogReader reader = requireNonNull(backlog.openReader(4000));
@@ -256,7 +256,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldShowWhatIsNextWithoutAStepUntilTheReaderGoesOn() {
+  void shouldPeekWithoutAdvancingTheReader() {
     try (Backlog backlog = new Backlog(4000, 10 * BLOCK, BLOCK, 20 * BLOCK);
         BacklogReader reader = requireNonNull(backlog.openReader(4000))) {
       fill(backlog, 3 * BLOCK);
@@ -282,7 +282,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldKeepTheBlockOfWhatItShowedFromBeingTrimmed() {
+  void shouldKeepPeekedBytesValidDuringTrimming() {
     try (Backlog backlog = new Backlog(0, BLOCK, BLOCK, 20 * BLOCK);
         BacklogReader reader = requireNonNull(backlog.openReader(0))) {
       fill(backlog, 100);

@@ -26,39 +26,39 @@ class ForkPointTest {
   }
 
   @Test
-  void anOldMasterShouldPartWhereItsSuccessorLeftItsId() {
+  void anOldMasterShouldDivergeAtItsSuccessorsPromotionOffset() {
     ReplicationHistory successor = own(B, new Earlier(A, 100));
     assertThat(ForkPoint.of(own(A), 150, successor, 400)).isEqualTo(new ForkPoint(A, 100));
   }
 
   @Test
-  void anIdOfAStartUnderWhichNothingWasWrittenShouldNotHideTheOneBefore() {
+  void aRestartWithoutWritesShouldNotHideThePreviousId() {
     ReplicationHistory restarted = own(C, new Earlier(A, 150));
     ReplicationHistory successor = own(D, new Earlier(B, 100), new Earlier(A, 100));
     assertThat(ForkPoint.of(restarted, 150, successor, 100)).isEqualTo(new ForkPoint(A, 100));
   }
 
   @Test
-  void aReplicaAheadOfAPromotedSiblingShouldPartWhereThatOneStood() {
+  void aReplicaAheadOfAPromotedSiblingShouldDivergeAtThePromotionOffset() {
     ReplicationHistory ahead = ReplicationHistory.ofMaster(A);
     assertThat(ForkPoint.of(ahead, 130, own(B, new Earlier(A, 120)), 500))
         .isEqualTo(new ForkPoint(A, 120));
   }
 
   @Test
-  void whoHasLostItsEndShouldPartThere() {
+  void aServerThatLostItsTailShouldDivergeAtItsEndOffset() {
     assertThat(ForkPoint.of(own(C, new Earlier(A, 80)), 80, own(B, new Earlier(A, 100)), 200))
         .isEqualTo(new ForkPoint(A, 80));
   }
 
   @Test
-  void strangersShouldHaveNoFork() {
+  void unrelatedHistoriesShouldHaveNoDivergencePoint() {
     assertThat(ForkPoint.of(own(A), 150, own(B), 150)).isNull();
     assertThat(ForkPoint.of(own(A), 150, own(B, new Earlier(A, 0)), 150)).isNull();
   }
 
   @Test
-  void goingBackShouldKeepOnlyWhatIsSharedUnderTheSharedId() {
+  void aRollbackShouldKeepOnlyTheCommonHistoryAndAdoptItsId() {
     ReplicationHistory went =
         own(C, new Earlier(A, 150), new Earlier(D, 40)).backAt(new ForkPoint(A, 100));
     assertThat(went.id()).isEqualTo(A);
@@ -119,14 +119,14 @@ class ForkPointTest {
   /** Exact while all IDs are retained. Evicted IDs may only move the divergence point earlier. */
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
-  void l5_theForkShouldBeTheEndOfWhatTwoServersShareWhateverHappenedToThem(int steps) {
+  void l5_theDivergencePointShouldEndTheCommonPrefixOfRandomHistories(int steps) {
     simulate(steps, 0, STEPS / steps / 4);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
   @Tag("long")
-  void l5_theForkShouldBeTheEndOfWhatTwoServersShareWithTheRemainingSeeds(int steps) {
+  void l5_theDivergencePointShouldEndTheCommonPrefixWithMoreSeeds(int steps) {
     simulate(steps, STEPS / steps / 4, STEPS / steps);
   }
 

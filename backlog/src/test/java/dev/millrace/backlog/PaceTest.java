@@ -24,7 +24,7 @@ class PaceTest {
 
   @Test
   @Tag("long")
-  void shouldNapUnseenBySignalsThenSleepUntilWoken() throws Exception {
+  void shouldIgnoreSignalsDuringANapThenSleepUntilWoken() throws Exception {
     pace.napNanos(SECOND / 5);
     AtomicLong tookNanos = new AtomicLong();
     AtomicLong reached = new AtomicLong(-1);
@@ -54,14 +54,14 @@ class PaceTest {
   }
 
   @Test
-  void shouldNotNapWhileThereIsSomethingToTake() throws Exception {
+  void shouldNotNapWhileEventsAreAvailable() throws Exception {
     pace.napNanos(60 * SECOND);
     ring.publish(ring.next());
     assertThat(pace.waitFor(0)).isZero();
   }
 
   @Test
-  void shouldEndWhenAlertedWithoutANap() throws Exception {
+  void shouldThrowWithoutNappingWhenAlerted() throws Exception {
     pace.napNanos(60 * SECOND);
     pace.alert();
     assertThat(pace.isAlerted()).isTrue();
@@ -85,7 +85,7 @@ class PaceTest {
   }
 
   @Test
-  void shouldEndTheNapWhenSomebodyWaitsForWhatIsPublished() throws Exception {
+  void shouldEndTheNapWhenHurryIsCalled() throws Exception {
     pace.napNanos(60 * SECOND);
     AtomicLong reached = new AtomicLong(-1);
     Thread waiter =

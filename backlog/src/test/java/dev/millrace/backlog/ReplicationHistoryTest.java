@@ -28,7 +28,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldCoverThePreviousIdUpToWhereTheyParted() {
+  void shouldCoverThePreviousIdUpToTheDivergencePoint() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 1000);
     assertThat(history).isEqualTo(own(B, new Earlier(A, 1000)));
     // A replica with exactly the 1000 common bytes asks for byte 1001, which is second_repl_offset.
@@ -38,7 +38,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void whoWasAwayOverSeveralStartsShouldBeKnownUpToWhereEachIdWasLeft() {
+  void shouldCoverEachEarlierIdUpToItsLastOffsetAfterSeveralRestarts() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 10).fork(C, 20);
     assertThat(history.covers(A, 10)).isTrue();
     assertThat(history.covers(A, 11)).isFalse();
@@ -49,13 +49,13 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void noIdShouldBeValidPastAnEndThatWasLost() {
+  void noEarlierIdShouldBeValidPastTheTruncationOffset() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 100).fork(C, 80);
     assertThat(history).isEqualTo(own(C, new Earlier(A, 80), new Earlier(B, 80)));
   }
 
   @Test
-  void anIdUnderWhichNothingWasWrittenShouldNotTakeThePlaceOfTheOneBefore() {
+  void anIdWithoutWritesShouldNotReplaceThePreviousId() {
     ReplicationHistory recovered = ReplicationHistory.startingWith(A).fork(B, 10);
     assertThat(recovered.fork(C, 10)).isEqualTo(own(C, new Earlier(A, 10), new Earlier(B, 10)));
     assertThat(recovered.fork(C, 11)).isEqualTo(own(C, new Earlier(B, 11), new Earlier(A, 10)));
@@ -65,7 +65,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void l7_ofTooManyIdsThoseUnderWhichNothingWasWrittenShouldGoFirst() {
+  void l7_idsWithoutWritesShouldBeEvictedFirst() {
     SplittableRandom random = new SplittableRandom(1);
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 10).fork(C, 20);
     for (int start = 0; start < 2 * ReplicationHistory.EARLIER_MAX; start++) {
@@ -82,7 +82,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void onlyAStreamOfOursWithoutAByteShouldBeNothing() {
+  void onlyALocallyCreatedHistoryAtOffsetZeroShouldCountAsEmpty() {
     ReplicationHistory own = ReplicationHistory.startingWith(A);
     assertThat(own.isNothing(0)).isTrue();
     assertThat(own.isNothing(1)).isFalse();
@@ -104,7 +104,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void aMasterThatNamesAnIdOfBeforeShouldBeFollowedUnderIt() {
+  void shouldAdoptAnEarlierIdIfTheMasterAnnouncesIt() {
     ReplicationHistory own = ReplicationHistory.startingWith(A).fork(B, 10);
     assertThat(own.adopt(A, 10))
         .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(B, 10)), false));
@@ -112,7 +112,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldRefuseAHistoryThatMakesNoSense() {
+  void shouldRejectAnInvalidHistory() {
     assertThatThrownBy(() -> new Earlier(A, -1)).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> own(A, new Earlier(A, 1)))
         .isInstanceOf(IllegalArgumentException.class);
@@ -122,7 +122,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldMakeAndReadIds() {
+  void shouldGenerateAndParseIds() {
     ReplicationId id = ReplicationId.random(new SplittableRandom(7));
     assertThat(id.hex()).matches("[0-9a-f]{40}");
     assertThat(ReplicationId.random(new SplittableRandom(8))).isNotEqualTo(id);
@@ -147,7 +147,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldSayWhatACheckExpected() {
+  void shouldFormatTheMessageOfAFailedCheck() {
     Check.that(true, "never");
     assertThatThrownBy(() -> Check.that(false, "100% plain"))
         .isInstanceOf(AssertionError.class)

@@ -197,7 +197,7 @@ class StreamRingTest {
   }
 
   @Test
-  void shouldReportAThrowingConsumerAndGoOn() {
+  void shouldReportAThrowingConsumerAndContinue() {
     Recorder journal = new Recorder(false);
     try (StreamRing ring = ring(4, journal)) {
       ring.tryPublishControl(StreamEvent.Kind.CONTROL, 1, 0, "throw");
@@ -220,7 +220,7 @@ class StreamRingTest {
   }
 
   @Test
-  void shouldRefuseAnOffsetThatGoesBack() {
+  void shouldRejectADecreasingOffset() {
     try (StreamRing ring = ring(4, new Recorder(false))) {
       ring.tryPublishAppended(5, 0);
       assertThatThrownBy(() -> ring.tryPublishAppended(4, 0)).hasMessageContaining("follows");
@@ -230,7 +230,7 @@ class StreamRingTest {
   }
 
   @Test
-  void shouldEndItsThreadsEvenWhenClosedAtOnce() {
+  void shouldStopItsThreadsWhenClosedImmediatelyAfterStart() {
     for (int i = 0; i < 20; i++) {
       ring(4, new Recorder(false), new Recorder(false)).close();
     }

@@ -25,7 +25,7 @@ class SystemCallTest {
   }
 
   @Test
-  void shouldSayWhyACallFailed() {
+  void shouldReportErrnoOnFailure() {
     long failure = SystemCall.returningInt("close").call(-1);
     assertThat(failure).isEqualTo(-EBADF);
     assertThat(SystemCall.describe(failure)).isEqualTo("Bad file descriptor (errno 9)");

@@ -24,7 +24,7 @@ class DirectoryLockTest {
   }
 
   @Test
-  void shouldTellWhoHasTheDirectory() throws IOException {
+  void shouldNameTheCurrentOwnerInTheError() throws IOException {
     try (DirectoryLock first = take("process 1, port 7000", Duration.ZERO)) {
       assertThatThrownBy(() -> take("process 2", Duration.ZERO))
           .isInstanceOf(DirectoryInUseException.class)
@@ -35,14 +35,14 @@ class DirectoryLockTest {
   }
 
   @Test
-  void shouldLeaveNothingBehindWhenItIsGivenBack() throws IOException {
+  void shouldDeleteTheLockFileOnRelease() throws IOException {
     take("process 1", Duration.ZERO).close();
     assertThat(data).isEmptyDirectory();
     take("process 2", Duration.ZERO).close();
   }
 
   @Test
-  void shouldNotMindTheFileOfOneThatWasKilled() throws IOException {
+  void shouldIgnoreTheStaleLockFileOfAKilledProcess() throws IOException {
     Files.writeString(data.resolve("log.lock"), "process 1, port 7000, host a\nabc\n");
 
     try (DirectoryLock _ = take("process 2", Duration.ZERO)) {
@@ -52,7 +52,7 @@ class DirectoryLockTest {
   }
 
   @Test
-  void shouldWaitForAnOwnerThatIsEnding() throws Exception {
+  void shouldWaitForAnOwnerThatIsShuttingDown() throws Exception {
     DirectoryLock first = take("process 1", Duration.ZERO);
     first.ending(true);
     CompletableFuture<DirectoryLock> next =
@@ -71,7 +71,7 @@ class DirectoryLockTest {
   }
 
   @Test
-  void shouldGoOnWhereNoFileCanBeLocked() throws IOException {
+  void shouldProceedWithoutALockIfLockingIsNotPossible() throws IOException {
     // A missing directory stands in for a read-only one or a file system without locks.
     Path nowhere = data.resolve("missing").resolve("log");
     try (DirectoryLock unguarded =
@@ -85,7 +85,7 @@ class DirectoryLockTest {
   }
 
   @Test
-  void shouldGiveTheDirectoryToOneAtATime() throws Exception {
+  void shouldAllowOnlyOneOwnerAtATime() throws Exception {
     int[] owners = {0};
     int[] taken = {0};
     Thread[] threads = new Thread[4];

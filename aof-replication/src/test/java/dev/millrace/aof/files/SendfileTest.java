@@ -94,7 +94,7 @@ class SendfileTest {
   }
 
   @Test
-  void shouldCopyWhatTheFileSystemCannotSend() throws IOException {
+  void shouldFallBackToCopyingIfSendfileIsUnsupported() throws IOException {
     // The kernel generates this file on read and does not support sendfile(2) for it.
     Path made = Path.of("/proc/self/cmdline");
     byte[] expected = Files.readAllBytes(made);
@@ -115,7 +115,7 @@ class SendfileTest {
 
   @Test
   @Tag("long")
-  void shouldReturnWhatWasSentWhenTheReceiverStalls() throws IOException {
+  void shouldReturnAPartialCountWhenTheReceiverStalls() throws IOException {
     int socket = descriptorOf(sender);
     long before = System.nanoTime();
     long sent = 0;
@@ -128,7 +128,7 @@ class SendfileTest {
   }
 
   @Test
-  void shouldFailAtOnceWhenTheFileIsCutShort() throws IOException {
+  void shouldFailImmediatelyWhenTheFileIsTruncated() throws IOException {
     file.truncate(1000);
     assertThatThrownBy(
             () -> Sendfile.transfer(descriptorOf(sender), file.descriptor(), 0, 2000, 10_000))
@@ -137,7 +137,7 @@ class SendfileTest {
   }
 
   @Test
-  void shouldFinishAFileWhoseNameIsGone() throws IOException {
+  void shouldFinishSendingAnUnlinkedFile() throws IOException {
     int descriptor = file.descriptor();
     new FileSegmentStore(directory).delete(file.name());
     CompletableFuture<byte[]> received = receive(BYTES);
@@ -147,7 +147,7 @@ class SendfileTest {
   }
 
   @Test
-  void shouldSayThatThePeerIsGone() throws IOException {
+  void shouldFailWhenThePeerHasDisconnected() throws IOException {
     receiver.close();
     assertThatThrownBy(
             () -> {
@@ -161,7 +161,7 @@ class SendfileTest {
   }
 
   @Test
-  void shouldNameWhatIsWrongWithADescriptor() {
+  void shouldReportErrnoForABadDescriptor() {
     assertThatThrownBy(() -> Sendfile.transfer(-1, -1, 0, 10, 0))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("errno 9");
@@ -170,7 +170,7 @@ class SendfileTest {
   }
 
   @Test
-  void shouldKeepItsFileWhenItsThreadIsInterrupted() throws IOException {
+  void shouldKeepTheFileOpenWhenTheThreadIsInterrupted() throws IOException {
     byte[] more = {1, 2, 3};
     Thread.currentThread().interrupt();
     file.write(ByteBuffer.wrap(more), BYTES);

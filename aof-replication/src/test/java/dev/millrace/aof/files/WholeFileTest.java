@@ -15,7 +15,7 @@ class WholeFileTest {
   @TempDir Path directory;
 
   @Test
-  void shouldReplaceALongFileByAShortOneThatATornWriteHadLeftBesideIt() throws IOException {
+  void shouldReplaceAFileDespiteALeftoverTemporaryFile() throws IOException {
     Path file = Files.writeString(directory.resolve("nodes.conf"), "the old content, much longer");
     Path fresh = Files.writeString(directory.resolve("nodes.conf.new"), "half of something lost");
 

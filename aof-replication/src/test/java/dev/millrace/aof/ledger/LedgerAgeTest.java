@@ -56,7 +56,7 @@ class LedgerAgeTest {
 
   @Test
   @Tag("long")
-  void shouldKnowNoMoreAfterAYearOfOneWriteASecondThanAfterADay() {
+  void shouldStayBoundedOverAYearOfOneWritePerSecond() {
     QuietServer server = new QuietServer();
     LedgerDigest digest = new LedgerDigest();
     int most = 0;
@@ -86,7 +86,7 @@ class LedgerAgeTest {
   }
 
   @Test
-  void shouldKeepItsFilesShortWhileTheServerRuns() throws IOException {
+  void shouldKeepItsFilesSmallWhileTheServerRuns() throws IOException {
     FileSegmentStore store = new FileSegmentStore(directory);
     QuietServer server = new QuietServer();
     long most = 0;
@@ -117,7 +117,7 @@ class LedgerAgeTest {
   }
 
   @Test
-  void shouldCoverBytesByOneChecksumAsItWasCoveredBySeveral() {
+  void shouldCombineChecksumsWhenMergingCheckpoints() {
     SplittableRandom random = new SplittableRandom(5);
     byte[] bytes = new byte[300_000];
     random.nextBytes(bytes);

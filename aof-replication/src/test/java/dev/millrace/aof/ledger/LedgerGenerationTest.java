@@ -24,7 +24,7 @@ class LedgerGenerationTest {
   }
 
   @Test
-  void shouldMapOnlyFilesThatWereWrittenInFullBeforehand() throws IOException {
+  void shouldMapOnlyFullyPreallocatedFiles() throws IOException {
     LedgerRecord record = new LedgerRecord.Rolled(1, 2);
     try (LedgerGeneration generation = LedgerGeneration.create(directory)) {
       generation.append(record);
@@ -38,7 +38,7 @@ class LedgerGenerationTest {
   }
 
   @Test
-  void shouldReadNoRecordsWhereACrashFollowedTheAllocation() throws IOException {
+  void shouldReadNoRecordsAfterACrashRightAfterPreallocation() throws IOException {
     Files.write(directory.resolve("metadata.cq4t"), new byte[128 << 10]);
     List<LedgerRecord> read = new ArrayList<>();
     LedgerGeneration.read(directory, read::add);
@@ -46,7 +46,7 @@ class LedgerGenerationTest {
   }
 
   @Test
-  void shouldIgnoreAGenerationWhoseCopyACrashHasCutShort() throws IOException {
+  void shouldIgnoreAGenerationLeftIncompleteByACrash() throws IOException {
     try (LedgerGeneration generation = LedgerGeneration.create(directory)) {
       generation.append(new LedgerRecord.Rolled(1, 2));
     }

@@ -142,7 +142,7 @@ class LedgerTest {
   }
 
   @Test
-  void shouldTellOfEachDecisionWhatBecameOfIt() {
+  void shouldPairEachResyncDecisionWithItsOutcome() {
     ReplicationHistory history =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(1)));
     ResyncDecision one =
@@ -179,7 +179,7 @@ class LedgerTest {
   }
 
   @Test
-  void shouldTakeNoFlippedBitAndNoCutForARecord() {
+  void shouldRejectCorruptAndTruncatedRecords() {
     for (LedgerRecord record : randomRecords(2, 60)) {
       byte[] bytes = LedgerCodec.encode(record);
       for (int bit = 0; bit < bytes.length * 8; bit++) {
@@ -194,7 +194,7 @@ class LedgerTest {
   }
 
   @Test
-  void shouldSayTheSameInItsDigestAndWhenItIsReadTwice() {
+  void shouldYieldTheSameStateAfterCompactionOrDuplicateReplay() {
     for (long seed = 0; seed < 300; seed++) {
       List<LedgerRecord> records = randomRecords(seed, 80);
       List<LedgerRecord> digest = LedgerDigest.of(records);

@@ -50,14 +50,14 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void shouldContinueFromMemoryWhenTheOffsetIsThere() {
+  void shouldResyncFromTheBacklogWhenItHasTheOffset() {
     for (long start : new long[] {800, 900, 1000}) {
       expect(decide(OURS, start), Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "");
     }
   }
 
   @Test
-  void shouldContinueFromTheLogWhenOnlyTheLogHasTheOffset() {
+  void shouldResyncFromTheAofWhenOnlyItHasTheOffset() {
     String setting = ResyncPolicy.BACKLOG_SETTING;
     expect(decide(OURS, 799), Outcome.FROM_LOG, Rule.IN_LOG, setting);
     expect(decide(OURS, 100), Outcome.FROM_LOG, Rule.IN_LOG, setting);
@@ -95,7 +95,7 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void l5_whoStandsWithinACommandIsNeverContinued() {
+  void l5_anOffsetInsideACommandRequiresAFullSync() {
     for (long start : new long[] {100, 900, 1000}) {
       ResyncRequest asked =
           new ResyncRequest(
@@ -109,7 +109,7 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void shouldWeighTheGapAgainstASnapshot() {
+  void shouldChooseAFullSyncWhenTheGapCostsMoreThanASnapshot() {
     String setting = ResyncPolicy.GAP_SETTING;
     expect(decide(OURS, 600, LOG, 399, 100), Outcome.FULL, Rule.GAP_TOO_COSTLY, setting);
     assertThat(decide(OURS, 600, LOG, 400, 100).outcome()).isEqualTo(Outcome.FROM_LOG);
@@ -118,7 +118,7 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void shouldTakeMemoryBeforeTheLogWhateverTheGapCosts() {
+  void shouldPreferTheBacklogRegardlessOfGapSize() {
     assertThat(decide(OURS, 800, LOG, 1, 1).outcome()).isEqualTo(Outcome.FROM_BACKLOG);
   }
 }

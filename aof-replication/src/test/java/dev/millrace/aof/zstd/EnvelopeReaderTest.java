@@ -40,13 +40,13 @@ class EnvelopeReaderTest {
   }
 
   @Test
-  void theEnvelopesAreThoseOfValkey() {
+  void theEnvelopeBytesMatchValkey() {
     assertThat(RDB).asHexString().isEqualTo("56435301020001");
     assertThat(STREAM).asHexString().isEqualTo("56435301020002");
   }
 
   @Test
-  void lz4IsRefusedWithTheDirectiveToChange() throws IOException {
+  void lz4IsRejectedWithAnErrorNamingTheDirective() throws IOException {
     assertThat(read(Envelope.RDB, hex("5643530101000104224d18"), 99).failure())
         .hasMessageContainingAll("LZ4", "rdbcompression");
     assertThat(read(Envelope.STREAM, hex("5643530101000204224d18"), 99).failure())
@@ -119,7 +119,7 @@ class EnvelopeReaderTest {
   }
 
   @Test
-  void l7_arbitraryFramesEndInANamedFailure() throws IOException {
+  void l7_randomFramesAreReportedAsCorrupt() throws IOException {
     for (int round = 0; round < 500; round++) {
       byte[] noise = new byte[random.nextInt(1, 200)];
       random.nextBytes(noise);
@@ -137,7 +137,7 @@ class EnvelopeReaderTest {
   }
 
   @Test
-  void anOpenFrameIsReturnedAtEachFlushAndALaterMismatchSaysSo() throws IOException {
+  void flushedBytesAreReturnedEarlyAndTaintedByALaterChecksumMismatch() throws IOException {
     ZstdLibrary.load();
     byte[] first = text(500);
     ByteArrayOutputStream encoded = new ByteArrayOutputStream();

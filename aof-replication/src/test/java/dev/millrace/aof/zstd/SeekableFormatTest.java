@@ -66,7 +66,7 @@ class SeekableFormatTest {
   }
 
   @Test
-  void aFlippedBitNeverYieldsOtherBytes() throws IOException {
+  void aFlippedBitNeverYieldsWrongData() throws IOException {
     byte[] plain = text(FRAME + 1000);
     byte[] stored = compress(plain, new byte[0]);
     int found = 0;
@@ -86,7 +86,7 @@ class SeekableFormatTest {
   }
 
   @Test
-  void aCorruptFrameIsNamed() throws IOException {
+  void theErrorIdentifiesTheCorruptFrame() throws IOException {
     byte[] stored = compress(text(2 * FRAME), new byte[0]);
     long second = SeekTable.read("x", ByteSource.of(stored), stored.length).position(1);
     stored[(int) second + 500] ^= 1;

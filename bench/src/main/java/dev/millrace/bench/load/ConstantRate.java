@@ -29,9 +29,9 @@ public final class ConstantRate {
   private static final int READ_BYTES = 1 << 18;
 
   /** Maximum number of outstanding requests per connection. */
-  private static final int AHEAD = 1 << 13;
+  private static final int OUTSTANDING_MAX = 1 << 13;
 
-  private static final long LOOK_MILLIS = 1000;
+  private static final long POLL_MILLIS = 1000;
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long SETTLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -54,7 +54,7 @@ public final class ConstantRate {
   /** A connection and the scheduled times of its outstanding requests, in nanoseconds. */
   private static final class Client {
     final Connection connection;
-    final long[] due = new long[AHEAD];
+    final long[] due = new long[OUTSTANDING_MAX];
 
     /** Written by the sender after the time is stored, read by the receiver. */
     final AtomicLong sent = new AtomicLong();
@@ -142,7 +142,7 @@ public final class ConstantRate {
     long done = 0;
     long heard = System.nanoTime();
     while (!sender.isDone() || done < sent(clients)) {
-      if (selector.select(LOOK_MILLIS) == 0) {
+      if (selector.select(POLL_MILLIS) == 0) {
         if (sender.isDone()) {
           sender.get();
         }
@@ -158,7 +158,7 @@ public final class ConstantRate {
         long now = System.nanoTime();
         long first = client.answered.get();
         for (long i = first; i < first + replies; i++) {
-          micros.accept(Math.max(0, now - client.due[(int) (i % AHEAD)]) / 1000);
+          micros.accept(Math.max(0, now - client.due[(int) (i % OUTSTANDING_MAX)]) / 1000);
         }
         client.answered.set(first + replies);
         done += replies;
@@ -187,10 +187,10 @@ public final class ConstantRate {
       Client client = clients.get((int) (i % clients.size()));
       long sent = client.sent.get();
       // Wait if too many requests are outstanding. The wait counts toward the latency.
-      while (sent - client.answered.get() >= AHEAD) {
+      while (sent - client.answered.get() >= OUTSTANDING_MAX) {
         pause();
       }
-      client.due[(int) (sent % AHEAD)] = due;
+      client.due[(int) (sent % OUTSTANDING_MAX)] = due;
       client.sent.set(sent + 1);
       boolean gone = client.connection.send();
       while (!gone) {

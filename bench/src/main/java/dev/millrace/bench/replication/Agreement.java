@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 final class Agreement implements Callable<Integer> {
   private static final int VALUE_BYTES = 64;
   private static final long KEYS = 100_000;
-  private static final int LOOK_MILLIS = 5;
+  private static final int POLL_MILLIS = 5;
   private static final long READY_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
   @Option(names = "--rounds", description = "Number of rounds per measurement.", defaultValue = "7")
@@ -251,7 +251,7 @@ final class Agreement implements Callable<Integer> {
       if (System.nanoTime() > deadline) {
         throw new IOException(side.title + " did not become ready");
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
   }
 }

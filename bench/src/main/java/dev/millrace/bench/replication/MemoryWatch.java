@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Samples on its own thread; any thread may read the results.
  */
 final class MemoryWatch implements AutoCloseable {
-  private static final long LOOK_MILLIS = 250;
-  private static final int LOOKS_PER_PAGE_WALK = 4;
+  private static final long SAMPLE_MILLIS = 250;
+  private static final int SAMPLES_PER_PAGE_WALK = 4;
   private static final long END_MILLIS_MAX = 5_000;
 
   /**
@@ -42,7 +42,7 @@ final class MemoryWatch implements AutoCloseable {
   private final PlainClient client;
   private final Thread thread;
   private Figures highest = Figures.NONE;
-  private int looks;
+  private int samples;
   private @Nullable IOException failure;
   private volatile boolean ended;
 
@@ -62,8 +62,8 @@ final class MemoryWatch implements AutoCloseable {
   private void watch() {
     try {
       while (!ended) {
-        look(false);
-        TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        sample(false);
+        TimeUnit.MILLISECONDS.sleep(SAMPLE_MILLIS);
       }
     } catch (IOException e) {
       failed(e);
@@ -76,8 +76,8 @@ final class MemoryWatch implements AutoCloseable {
     failure = e;
   }
 
-  private synchronized Figures look(boolean everything) throws IOException {
-    boolean pages = withChildren && (everything || looks++ % LOOKS_PER_PAGE_WALK == 0);
+  private synchronized Figures sample(boolean everything) throws IOException {
+    boolean pages = withChildren && (everything || samples++ % SAMPLES_PER_PAGE_WALK == 0);
     Figures now =
         new Figures(
             client.info("memory", "used_memory"),
@@ -91,7 +91,7 @@ final class MemoryWatch implements AutoCloseable {
   /** Resets the peaks to a fresh sample and returns it. */
   synchronized Figures restart() throws IOException {
     highest = Figures.NONE;
-    return look(true);
+    return sample(true);
   }
 
   /** The peaks since {@link #restart}, including a fresh sample. */
@@ -99,7 +99,7 @@ final class MemoryWatch implements AutoCloseable {
     if (failure != null) {
       throw new IOException("cannot read the memory usage", failure);
     }
-    look(true);
+    sample(true);
     return highest;
   }
 

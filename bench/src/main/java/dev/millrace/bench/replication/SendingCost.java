@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class SendingCost {
   private static final int SILENCE_MILLIS = 200;
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(20);
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(20);
 
   private final Contest contest;
   private final int rounds;
@@ -136,7 +136,7 @@ final class SendingCost {
       throws IOException, InterruptedException {
     long start = System.nanoTime();
     do {
-      if (System.nanoTime() - start > PATIENCE_NANOS) {
+      if (System.nanoTime() - start > TIMEOUT_NANOS) {
         throw new IOException(what + " did not finish");
       }
       TimeUnit.MILLISECONDS.sleep(Contest.SETTLE_MILLIS);

@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description = "Migrate slots to another master while clients write to all slots.")
 final class SlotMove implements Callable<Integer> {
-  private static final int LOOK_MILLIS = 100;
+  private static final int POLL_MILLIS = 100;
   private static final long DELETED_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
   private static final BigInteger DATABASE_0 = digestOfDatabase0();
 
@@ -109,7 +109,7 @@ final class SlotMove implements Callable<Integer> {
     for (int i = 0; i < contenders.size(); i++) {
       table.contender(contenders.get(i).title());
       // Millrace is the first contender.
-      measure(contenders.get(i), i == 0 ? this::asAWhole : this::keyByKey, table);
+      measure(contenders.get(i), i == 0 ? this::migrateAtomically : this::keyByKey, table);
     }
     contest.print(
         table.markdown(
@@ -215,9 +215,9 @@ final class SlotMove implements Callable<Integer> {
   }
 
   /** Migrates with CLUSTER MIGRATION, killing the source midway if {@code --kill-after} is set. */
-  private String asAWhole(List<MeasuredServer> nodes) throws IOException, InterruptedException {
+  private String migrateAtomically(List<MeasuredServer> nodes) throws IOException, InterruptedException {
     int target = nodes.getLast().port();
-    ask(target, "cluster", "migration", "import", "0", Integer.toString(slots - 1));
+    cli(target, "cluster", "migration", "import", "0", Integer.toString(slots - 1));
     if (killAfterSeconds > 0) {
       sleep(killAfterSeconds);
       contest.say("killing the source while it is %s", status(target, "state"));
@@ -228,7 +228,7 @@ final class SlotMove implements Callable<Integer> {
       if (state.matches("failed|canceled")) {
         throw new IOException("slot migration failed: " + status(target, "last_error"));
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       state = status(target, "state");
     }
     return status(target, "write_pause_ms");
@@ -236,7 +236,7 @@ final class SlotMove implements Callable<Integer> {
 
   /** Reads one field of the target's CLUSTER MIGRATION STATUS reply. */
   private String status(int target, String field) throws IOException, InterruptedException {
-    List<String> lines = ask(target, "cluster", "migration", "status", "all").lines().toList();
+    List<String> lines = cli(target, "cluster", "migration", "status", "all").lines().toList();
     return lines.get(lines.indexOf(field) + 1);
   }
 
@@ -248,16 +248,16 @@ final class SlotMove implements Callable<Integer> {
         "reshard",
         "127.0.0.1:" + source,
         "--cluster-from",
-        ask(source, "cluster", "myid"),
+        cli(source, "cluster", "myid"),
         "--cluster-to",
-        ask(nodes.getLast().port(), "cluster", "myid"),
+        cli(nodes.getLast().port(), "cluster", "myid"),
         "--cluster-slots",
         Integer.toString(slots),
         "--cluster-yes");
     return "";
   }
 
-  private String ask(int port, String... words) throws IOException, InterruptedException {
+  private String cli(int port, String... words) throws IOException, InterruptedException {
     List<String> arguments = new ArrayList<>(List.of("-p", Integer.toString(port)));
     arguments.addAll(List.of(words));
     return run(arguments.toArray(String[]::new));
@@ -286,7 +286,7 @@ final class SlotMove implements Callable<Integer> {
         throw new IOException(
             "the digest was " + wanted.toString(16) + " and is " + found.toString(16));
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       found = digest(nodes);
     }
   }

@@ -32,10 +32,10 @@ final class SlotWriters implements AutoCloseable {
   private static final String ASKING = PlainClient.command("ASKING");
   private static final int CLIENTS = 8;
   private static final int PIPELINE = 10;
-  private static final int KEYS_OF_EACH = 10_000;
+  private static final int KEYS_PER_CLIENT = 10_000;
   private static final int MICROS_MAX = 600_000_000;
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final List<Integer> ports;
   private final double perSecond;
@@ -115,7 +115,7 @@ final class SlotWriters implements AutoCloseable {
     private final SplittableRandom random;
     private final Map<Integer, PlainClient> links = new HashMap<>();
     private final int[] portOfSlot = new int[ClusterNodes.SLOTS];
-    private final long[] confirmed = new long[KEYS_OF_EACH];
+    private final long[] confirmed = new long[KEYS_PER_CLIENT];
     private long writes;
 
     Client(int number) {
@@ -150,7 +150,7 @@ final class SlotWriters implements AutoCloseable {
       writes++;
       Set<Integer> left = new HashSet<>();
       while (left.size() < PIPELINE) {
-        left.add(random.nextInt(KEYS_OF_EACH));
+        left.add(random.nextInt(KEYS_PER_CLIENT));
       }
       while (!left.isEmpty()) {
         int before = left.size();
@@ -158,7 +158,7 @@ final class SlotWriters implements AutoCloseable {
           attempt(port, left.stream().filter(key -> portOf(key) == port).toList(), left);
         }
         if (left.size() == before) {
-          if (System.nanoTime() - due > PATIENCE_NANOS) {
+          if (System.nanoTime() - due > TIMEOUT_NANOS) {
             throw new IOException("a write was not accepted for ten minutes");
           }
           LockSupport.parkNanos(RETRY_NANOS);
@@ -179,7 +179,7 @@ final class SlotWriters implements AutoCloseable {
         if (answers.get(i).startsWith("-ASK ")) {
           elsewhere.add(key);
         } else {
-          learn(key, answers.get(i), left);
+          handleReply(key, answers.get(i), left);
         }
       }
       if (!elsewhere.isEmpty()) {
@@ -187,7 +187,7 @@ final class SlotWriters implements AutoCloseable {
         answers =
             answers(other, elsewhere.stream().flatMap(key -> Stream.of(ASKING, set(key))).toList());
         for (int i = 1; i < answers.size(); i += 2) {
-          learn(elsewhere.get(i / 2), answers.get(i), left);
+          handleReply(elsewhere.get(i / 2), answers.get(i), left);
         }
       }
     }
@@ -196,7 +196,7 @@ final class SlotWriters implements AutoCloseable {
       return PlainClient.command("SET", name(key), value(writes));
     }
 
-    private void learn(int key, String answer, Set<Integer> left) throws IOException {
+    private void handleReply(int key, String answer, Set<Integer> left) throws IOException {
       if (answer.equals("OK")) {
         confirmed[key] = writes;
         left.remove(key);
@@ -236,7 +236,7 @@ final class SlotWriters implements AutoCloseable {
     /** Verifies and deletes this client's keys, and returns their count. */
     long take() throws IOException {
       long keys = 0;
-      for (int key = 0; key < KEYS_OF_EACH; key++) {
+      for (int key = 0; key < KEYS_PER_CLIENT; key++) {
         if (confirmed[key] != 0) {
           String found = take(key);
           if (!found.equals(value(confirmed[key]))) {
@@ -253,7 +253,7 @@ final class SlotWriters implements AutoCloseable {
       List<String> command = List.of(PlainClient.command("GETDEL", name(key)));
       String answer = String.join("", answers(portOf(key), command));
       if (answer.startsWith("-MOVED ")) {
-        learn(key, answer, Set.of());
+        handleReply(key, answer, Set.of());
         answer = String.join("", answers(portOf(key), command));
       }
       return answer;

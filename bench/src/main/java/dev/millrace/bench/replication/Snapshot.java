@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description = "Take a snapshot of a server under write load.")
 final class Snapshot implements Callable<Integer> {
-  private static final long LOOK_MILLIS = 20;
+  private static final long POLL_MILLIS = 20;
 
   @Option(
       names = "--warm-seconds",
@@ -200,7 +200,7 @@ final class Snapshot implements Callable<Integer> {
       if (System.nanoTime() - start > Contest.nanos(saveSeconds)) {
         throw new IOException("the snapshot did not finish within " + saveSeconds + " s");
       }
-      Thread.sleep(LOOK_MILLIS);
+      Thread.sleep(POLL_MILLIS);
     }
   }
 }

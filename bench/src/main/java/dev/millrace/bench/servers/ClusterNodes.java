@@ -11,7 +11,7 @@ public final class ClusterNodes {
   public static final int SLOTS = 16_384;
 
   private static final String ENABLED = "--cluster-enabled";
-  private static final int LOOK_MILLIS = 50;
+  private static final int POLL_MILLIS = 50;
   private static final long READY_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
   private static final int POLYNOMIAL = 0x1021;
 
@@ -57,7 +57,7 @@ public final class ClusterNodes {
         if (System.nanoTime() > deadline) {
           throw new IOException(server.name() + " did not reach " + wanted);
         }
-        TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       }
     }
   }

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * <p>Owned by: the benchmark's main thread.
  */
 public final class Replica implements AutoCloseable {
-  private static final long LOOK_MILLIS = 10;
+  private static final long POLL_MILLIS = 10;
 
   private final MeasuredServer server;
   private final PlainClient client;
@@ -76,7 +76,7 @@ public final class Replica implements AutoCloseable {
     long start = System.nanoTime();
     while (System.nanoTime() - start < nanosMax) {
       long wanted = masterOffset(master);
-      Thread.sleep(LOOK_MILLIS);
+      Thread.sleep(POLL_MILLIS);
       Map<String, String> seen = client.info("replication");
       if (isLinked(seen) && offset(seen) >= wanted) {
         return OptionalLong.of(System.nanoTime() - start);

@@ -39,7 +39,7 @@ public final class Allocation implements Callable<Integer> {
   private static final int CONNECTIONS = 50;
   private static final int VALUE_BYTES = 64;
   private static final long SEED = 2026;
-  private static final double TOLD = 0.01;
+  private static final double REPORTED_BYTES_MIN = 0.01;
   private static final Pattern THREAD =
       Pattern.compile("^\"([^\"]+)\".* allocated=([0-9.]+)([KMG]?)", Pattern.MULTILINE);
 
@@ -137,7 +137,7 @@ public final class Allocation implements Callable<Integer> {
       shares.add(new Share(thread.getKey(), (double) grown / commands));
       sum += (double) grown / commands;
     }
-    shares.removeIf(share -> share.bytes < TOLD);
+    shares.removeIf(share -> share.bytes < REPORTED_BYTES_MIN);
     shares.sort(Comparator.comparingDouble(Share::bytes).reversed());
     StringBuilder told = new StringBuilder();
     for (Share share : shares) {

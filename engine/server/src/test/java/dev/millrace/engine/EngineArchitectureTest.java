@@ -48,14 +48,14 @@ class EngineArchitectureTest {
           "server");
 
   @ArchTest
-  static final ArchRule engineKnowsNothingOfWhatStandsAboveIt =
+  static final ArchRule engineDoesNotDependOnToolsOrBenchmarks =
       noClasses()
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("dev.millrace.tools..", "dev.millrace.bench..");
 
   @ArchTest
-  static final ArchRule memoryAndStructuresKnowNoRedis =
+  static final ArchRule memoryAndStructuresDoNotDependOnHigherLayers =
       noClasses()
           .that()
           .resideInAnyPackage(E + "memory..", E + "struct..")
@@ -75,7 +75,7 @@ class EngineArchitectureTest {
               E + "snapshot..");
 
   @ArchTest
-  static final ArchRule theKeyspaceKnowsNeitherCommandsNorNetwork =
+  static final ArchRule keyspaceDoesNotDependOnCommandsOrNetwork =
       noClasses()
           .that()
           .resideInAPackage(E + "keyspace..")
@@ -94,7 +94,7 @@ class EngineArchitectureTest {
               E + "snapshot..");
 
   @ArchTest
-  static final ArchRule valuesKnowNoCommand =
+  static final ArchRule valuesDoNotDependOnCommands =
       noClasses()
           .that()
           .resideInAPackage(E + "value..")
@@ -111,7 +111,7 @@ class EngineArchitectureTest {
               E + "snapshot..");
 
   @ArchTest
-  static final ArchRule theProtocolKnowsNoSocket =
+  static final ArchRule protocolDoesNotDependOnNetwork =
       noClasses()
           .that()
           .resideInAPackage(E + "protocol..")
@@ -120,7 +120,7 @@ class EngineArchitectureTest {
           .resideInAnyPackage(E + "net..", E + "command..", E + "pipeline..", E + "server..");
 
   @ArchTest
-  static final ArchRule commandsKnowNotWhoRunsThem =
+  static final ArchRule commandsDoNotDependOnThePipeline =
       noClasses()
           .that()
           .resideInAnyPackage(E + "command..", E + "net..")
@@ -129,7 +129,7 @@ class EngineArchitectureTest {
           .resideInAPackage(E + "pipeline..");
 
   @ArchTest
-  static void eachSubsystemIsUsedOnlyByThoseAfterIt(JavaClasses classes) {
+  static void eachSubsystemIsUsedOnlyByHigherLayers(JavaClasses classes) {
     for (int i = 0; i < SUBSYSTEMS.size(); i++) {
       String[] allowed =
           SUBSYSTEMS.subList(i, SUBSYSTEMS.size()).stream()
@@ -146,7 +146,7 @@ class EngineArchitectureTest {
   }
 
   @ArchTest
-  static void aSubsystemShowsOnlyItsEntryAndWhatOthersNeed(JavaClasses classes) {
+  static void subsystemsExposeOnlyTheListedClasses(JavaClasses classes) {
     Map<String, List<String>> shown =
         Map.of(
             "following",
@@ -196,7 +196,7 @@ class EngineArchitectureTest {
   }
 
   @ArchTest
-  static final ArchRule onlyEntriesTakeTheWholeCore =
+  static final ArchRule onlySubsystemEntryPointsDependOnCore =
       noClasses()
           .that()
           .resideOutsideOfPackages(E + "core", E + "server")
@@ -268,7 +268,7 @@ class EngineArchitectureTest {
       slices().matching("dev.millrace.engine.(*)..").should().beFreeOfCycles();
 
   @ArchTest
-  static final ArchRule theLinkToAMasterKnowsNothingOfTheDataset =
+  static final ArchRule masterLinkDoesNotDependOnTheDataset =
       noClasses()
           .that()
           .resideInAPackage(E + "following.link")

@@ -27,7 +27,7 @@ class TestsOfPartsTest {
   private static final String TAG = "server";
 
   @ArchTest
-  static void shouldBeTaggedWhenTheyStartServersAndOnlyThen(JavaClasses classes) {
+  static void exactlyTheTestsThatStartServersShouldBeTagged(JavaClasses classes) {
     Set<JavaClass> starting = new HashSet<>();
     ArrayDeque<JavaClass> found = new ArrayDeque<>();
     for (Class<?> starter :

@@ -52,7 +52,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldExamineNothingWhileThereIsNoWaste() {
+  void shouldNotRunWithoutFragmentation() {
     fill();
     start(new DefragPolicy(true, 1, 0, 100, 1, 25, 16, 0));
     assertThat(defrag.slice()).isZero();
@@ -60,7 +60,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldStartOnlyWhenOnAndBothThresholdsAreReached() {
+  void shouldStartOnlyWhenEnabledAndBothThresholdsAreReached() {
     assertThat(ON.startsAt(MB, 10 * MB)).isTrue();
     assertThat(ON.startsAt(MB - 1, MB)).isFalse();
     assertThat(ON.startsAt(MB, 11 * MB)).isFalse();
@@ -68,14 +68,14 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldRaiseItsEffortWithTheWasteAsRedisDoes() {
+  void shouldScaleEffortWithFragmentationAsRedisDoes() {
     assertThat(ON.effortPercent(10, 100, 110)).isEqualTo(1);
     assertThat(ON.effortPercent(55, 100, 155)).isEqualTo(13);
     assertThat(ON.effortPercent(900, 100, 1000)).isEqualTo(25);
   }
 
   @Test
-  void shouldExceedItsMostEffortOnlyForWasteBeyondMaxmemory() {
+  void shouldExceedMaxEffortOnlyWhenFragmentationPushesUsageOverMaxmemory() {
     DefragPolicy limited = new DefragPolicy(true, MB, 10, 100, 1, 25, 16, 1000);
     assertThat(limited.effortPercent(900, 100, 1000)).isEqualTo(25);
     assertThat(limited.effortPercent(200, 1000, 1200)).isEqualTo(75);
@@ -83,7 +83,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void l6_shouldTakeItsShareOfTheTimeInSlicesAsShortAsTheRounds() {
+  void l6_shouldUseItsCpuShareInSlicesProportionalToTheRoundTime() {
     fill();
     deleteNineTenths();
     fixture.clock.nanosPerLook = 1_000;
@@ -124,7 +124,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldLetAReplicaExpireTheMovedKeysOfItsOwnClients() {
+  void aWritableReplicaShouldStillExpireItsLocalKeysAfterDefrag() {
     fixture.keyspace.expiryMode(ExpiryMode.HIDE);
     fill();
     deleteNineTenths();
@@ -147,7 +147,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldRestAfterAPassThatCouldMoveNothing() {
+  void shouldBackOffAfterAPassThatMovedNothing() {
     List<Long> ofNoKey = new ArrayList<>();
     for (int i = 0; i < KEYS; i++) {
       ofNoKey.add(fixture.memory.allocate(1000));

@@ -28,7 +28,7 @@ class EntryTest {
   }
 
   @Test
-  void shouldStayBelow115BytesPerSuchEntryIndexIncluded() {
+  void shouldUseAtMost115BytesPerEntryIncludingTheIndex() {
     int worst = 0;
     for (int i = 1; i <= 50_000; i++) {
       fixture.set(0, "%016d".formatted(i), "v".repeat(64));
@@ -83,7 +83,7 @@ class EntryTest {
   }
 
   @Test
-  void shouldNeverCopyALargeValueForItsExpiryOrItsName() {
+  void shouldNotCopyALargeValueOnExpireRenameOrMove() {
     long entry = fixture.set(0, "big", "b".repeat(100_000));
     long blob = Entry.valueAddress(entry);
     entry = fixture.db(0).expiry().set(entry, fixture.hash("big"), fixture.clock.millis);
@@ -114,7 +114,7 @@ class EntryTest {
   }
 
   @Test
-  void shouldTurnANumberIntoItsDigitsBeforeItIsChanged() {
+  void shouldConvertAnIntEncodedValueToAStringBeforeModifyingIt() {
     long entry = fixture.setLong(0, "k", Long.MIN_VALUE, Database.NO_EXPIRY);
     assertThat(Entry.valueLength(entry)).isEqualTo(20);
     entry = fixture.db(0).reserveString(entry, fixture.hash("k"), 22);

@@ -40,7 +40,7 @@ class EvictionTest {
   }
 
   @Test
-  void shouldEvictWhatWasUnusedLongest() {
+  void shouldEvictTheLeastRecentlyUsedKeys() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
     for (int i = 0; i < KEYS; i++) {
       fixture.set(i % 2, "k" + i, "v");
@@ -52,7 +52,7 @@ class EvictionTest {
   }
 
   @Test
-  void shouldSpareWhatWasReadLately() {
+  void shouldNotEvictRecentlyReadKeys() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.VOLATILE_LRU);
     for (int i = 0; i < KEYS; i++) {
       fixture.set(0, "k" + i, "v", fixture.clock.millis + 1_000_000_000);
@@ -65,7 +65,7 @@ class EvictionTest {
   }
 
   @Test
-  void shouldEvictWhatIsUsedLeastOften() {
+  void shouldEvictTheLeastFrequentlyUsedKeys() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LFU);
     for (int i = 0; i < KEYS; i++) {
       fixture.set(0, "k" + i, "v");
@@ -84,7 +84,7 @@ class EvictionTest {
   }
 
   @Test
-  void shouldEvictWhatExpiresSoonest() {
+  void shouldEvictTheKeysWithTheShortestTtl() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.VOLATILE_TTL);
     for (int i = 0; i < KEYS; i++) {
       fixture.set(0, "k" + i, "v", fixture.clock.millis + 1_000_000L + i * 1000L);
@@ -137,7 +137,7 @@ class EvictionTest {
   }
 
   @Test
-  void shouldReturnTheBytesOfWhatItEvicted() {
+  void shouldReturnTheNumberOfBytesFreed() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_RANDOM);
     fixture.set(0, "k", "v".repeat(100_000));
     long before = fixture.keyspace.usedBytes() - fixture.keyspace.tableBytes();
@@ -177,7 +177,7 @@ class EvictionTest {
   }
 
   @Test
-  void shouldMeasureIdleTimeInSecondsAcrossTheTurnOfTheClock() {
+  void shouldMeasureIdleTimeAcrossAnLruClockWraparound() {
     Inspection inspection = fixture.keyspace.inspection();
     long turn = ((fixture.clock.millis / 1000 / (1 << 24)) + 1) * (1 << 24) * 1000L;
     fixture.clock.millis = turn - 5000;

@@ -98,7 +98,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldGiveAnEntryWrittenOnAReplicaNothingOfTheExpiredOneInItsPlace() {
+  void aWriteOnAReplicaShouldNotInheritTheTtlOfAnExpiredKey() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     fixture.keyspace.expiryMode(ExpiryMode.HIDE);
@@ -107,7 +107,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldDeleteOnAReplicaWhatItsOwnClientsGaveAnExpiryAndNothingElse() {
+  void aReplicaShouldExpireOnlyKeysWhoseTtlWasSetLocally() {
     long at = fixture.clock.millis;
     fixture.set(0, "masters", "v", at);
     fixture.set(0, "later", "v");
@@ -132,7 +132,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldDeleteExpiredEntriesNobodyAsksFor() {
+  void shouldActivelyExpireKeysThatAreNeverAccessed() {
     for (int i = 0; i < 1000; i++) {
       fixture.set(i % 2, "k" + i, "v", fixture.clock.millis + (i < 900 ? 0 : 1000));
     }
@@ -161,7 +161,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldTakeAShareOfTheTimeWhileClientsWantItAndMostOfItOtherwise() {
+  void activeExpiryShouldUseLessCpuWhileClientsAreBusy() {
     // Simulated costs: 10 µs to sample about 20 keys, 150 µs for a round of client commands.
     fixture.clock.nanosPerLook = 10_000;
     for (boolean busy : new boolean[] {true, false}) {
@@ -195,7 +195,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldHaveNoAverageTimeToLiveWhereNothingExpires() {
+  void shouldResetTheAverageTtlWhenNoKeyHasATtl() {
     fixture.set(0, "k", "v", fixture.clock.millis + 1000);
     fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS);
     assertThat(fixture.db(0).averageTtlMillis()).isEqualTo(1000);
@@ -208,7 +208,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldNotLingerWhereFewHaveExpired() {
+  void activeExpiryShouldStopEarlyWhenFewKeysHaveExpired() {
     for (int i = 0; i < 2000; i++) {
       fixture.set(0, "k" + i, "v", fixture.clock.millis + 10_000);
     }
@@ -219,7 +219,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldNotMeetAnExpiredEntryInScanOrRandomKey() {
+  void shouldNotReturnExpiredKeysFromScanOrRandomKey() {
     // Add as many persistent keys, so that the table does not shrink and cause scan duplicates.
     List<String> there = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
@@ -235,7 +235,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldKeepKeyAndValueWhenAnExpiryComesAndGoes() {
+  void shouldKeepKeyAndValueWhenATtlIsSetAndRemoved() {
     for (int length = 0; length < 300; length++) {
       String key = "k".repeat(length);
       long entry = fixture.set(0, key, "value of " + length);

@@ -285,7 +285,7 @@ class KeyspaceModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
-  void shouldHoldWhatPlainMapsHold(long seed) {
+  void shouldMatchTheModelUnderRandomOperations(long seed) {
     Run run = new Run(form, seed, seed % 2 == 0 ? 60 : 600);
     for (int step = 0; step < 12_000; step++) {
       run.step();
@@ -300,7 +300,7 @@ class KeyspaceModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {11, 12, 13})
-  void shouldScanEveryEntryThatIsThereThroughout(long seed) {
+  void shouldReturnEveryKeyThatExistsThroughoutAScan(long seed) {
     Run run = new Run(form, seed, 2_000);
     Set<String> lasting = new HashSet<>();
     for (int i = 0; i < 300; i++) {

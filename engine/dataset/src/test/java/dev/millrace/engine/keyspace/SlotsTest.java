@@ -49,7 +49,7 @@ class SlotsTest {
   }
 
   @Test
-  void shouldNeitherShowNorLoseCopiesOfAnothersKeys() {
+  void shouldHideAndNeverExpireOrEvictKeysCopiedFromAnotherNode() {
     Set<String> ours = fill("a", 30);
     fill("b", 300);
     BitSet copies = new BitSet();
@@ -77,7 +77,7 @@ class SlotsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldCountTheKeysOfEverySlotWhateverHappensToThem(long seed) {
+  void shouldCountKeysPerSlotUnderRandomOperations(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Set<String> model = new HashSet<>();
     for (int step = 0; step < 20_000; step++) {
@@ -118,7 +118,7 @@ class SlotsTest {
   }
 
   @Test
-  void shouldListAsManyKeysOfASlotAsAreWantedAndThere() {
+  void shouldListUpToTheRequestedNumberOfKeysInASlot() {
     Set<String> names = fill("one", 500);
     fill("other", 500);
     int slot = slotOf("one");
@@ -139,7 +139,7 @@ class SlotsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 7_000, SlotHashing.SLOTS - 1})
-  void shouldWalkOverOneSlotAloneWhileItChanges(int slot) {
+  void shouldScanASingleSlotWhileItChanges(int slot) {
     String tag = tagOf(slot);
     Set<String> lasting = fill(tag, 300);
     fill(tagOf((slot + 1) % SlotHashing.SLOTS), 300);
@@ -162,7 +162,7 @@ class SlotsTest {
   }
 
   @Test
-  void shouldLetAVisitorLookKeysOfOtherSlotsUp() {
+  void shouldAllowLookupsInOtherSlotsDuringAScan() {
     Set<String> seen = new HashSet<>();
     List<String> names = new ArrayList<>();
     // Vary the sizes, so that the scan meets slot tables at every stage of growth.
@@ -188,13 +188,13 @@ class SlotsTest {
   }
 
   @Test
-  void shouldBeginAndEndWithAnEmptySlotAtOnce() {
+  void shouldFinishScanningAnEmptySlotImmediately() {
     fill("one", 10);
     assertThat(slots.scan(slotOf("other"), 0, entry -> assertThat(entry).isZero())).isZero();
   }
 
   @Test
-  void shouldDrawEveryKeyAboutAsOftenWhateverItsSlot() {
+  void shouldPickRandomKeysUniformlyRegardlessOfSlotSize() {
     Map<String, Integer> draws = new HashMap<>();
     fill("crowded", 100).forEach(name -> draws.put(name, 0));
     for (int i = 0; i < 100; i++) {
@@ -216,12 +216,12 @@ class SlotsTest {
   }
 
   @Test
-  void shouldHaveNoDatabasesToSwap() {
+  void shouldRejectSwappingDatabases() {
     assertThatThrownBy(() -> fixture.keyspace.swap(0, 1)).isInstanceOf(IllegalStateException.class);
   }
 
   @Test
-  void shouldBeThereOnlyWhereHashesTellThem() {
+  void shouldBeUnavailableWithoutSlotHashing() {
     try (KeyspaceFixture whole = new KeyspaceFixture(1, 1)) {
       assertThatThrownBy(whole.keyspace::slots).isInstanceOf(IllegalStateException.class);
     }

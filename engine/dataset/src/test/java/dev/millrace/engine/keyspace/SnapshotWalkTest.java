@@ -20,7 +20,7 @@ class SnapshotWalkTest {
   private static final int DATABASES = 4;
 
   private final KeyspaceFixture fixture;
-  private final List<Map<String, Content>> atCut = new ArrayList<>();
+  private final List<Map<String, Content>> atSnapshot = new ArrayList<>();
   private final List<Map<String, Content>> emitted = new ArrayList<>();
 
   SnapshotWalkTest(Form form) {
@@ -40,11 +40,11 @@ class SnapshotWalkTest {
     fixture.set(1, "blob", "b".repeat(50_000));
   }
 
-  private SnapshotWalk cut() {
-    atCut.clear();
+  private SnapshotWalk startSnapshot() {
+    atSnapshot.clear();
     emitted.clear();
     for (int i = 0; i < DATABASES; i++) {
-      atCut.add(fixture.physical(i));
+      atSnapshot.add(fixture.physical(i));
       emitted.add(new HashMap<>());
     }
     return fixture.keyspace.startWalk((db, entry) -> {
@@ -61,33 +61,33 @@ class SnapshotWalkTest {
     }
     assertThat(walk.isFinished()).isTrue();
     assertThat(walk.advance(1)).isFalse();
-    assertThat(emitted).isEqualTo(atCut);
-    assertThat(walk.emittedEntries()).isEqualTo(atCut.stream().mapToLong(Map::size).sum());
+    assertThat(emitted).isEqualTo(atSnapshot);
+    assertThat(walk.emittedEntries()).isEqualTo(atSnapshot.stream().mapToLong(Map::size).sum());
     assertThat(fixture.keyspace.walk()).isNull();
   }
 
   @Test
   void shouldEmitEverythingOnceWhenNothingChanges() {
     fill(2000);
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     assertThatThrownBy(() -> fixture.keyspace.startWalk((db, entry) -> {}))
         .isInstanceOf(IllegalStateException.class);
     finish(walk);
-    finish(cut());
+    finish(startSnapshot());
   }
 
   @Test
   void shouldFinishAtOnceOverAnEmptyKeyspace() {
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     fixture.set(0, "late", "v");
     assertThat(walk.advance(1)).isFalse();
-    assertThat(emitted).isEqualTo(atCut);
+    assertThat(emitted).isEqualTo(atSnapshot);
   }
 
   @Test
-  void shouldEmitWhatWasThereThoughEverythingIsOverwritten() {
+  void shouldEmitTheOriginalValuesWhenEveryKeyIsModified() {
     fill(500);
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     for (int i = 0; i < 500; i++) {
       int db = i % DATABASES;
       String key = "key" + i;
@@ -110,9 +110,9 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void shouldHandOverABlobWithoutLosingItForTheSnapshot() {
+  void shouldEmitALargeValueThatIsRenamedWithoutCopying() {
     fill(100);
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     long address = Entry.valueAddress(fixture.peek(1, "blob"));
     long renamed = fixture.rename(1, "blob", 2, "moved");
     assertThat(Entry.valueAddress(renamed)).isEqualTo(address);
@@ -122,9 +122,9 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void shouldEmitTheCutThroughGrowthOfTheTables() {
+  void shouldStayConsistentWhileTablesGrow() {
     fill(400);
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     for (int i = 0; i < 8_000; i++) {
       fixture.set(i % DATABASES, "new" + i, "v");
       if (i % 200 == 0) {
@@ -135,9 +135,9 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void shouldEmitTheCutThroughShrinkingOfTheTables() {
+  void shouldStayConsistentWhileTablesShrink() {
     fill(4000);
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     for (int i = 0; i < 4000; i++) {
       fixture.delete(i % DATABASES, "key" + i);
       if (i % 200 == 0) {
@@ -148,9 +148,9 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void shouldEmitTheCutThroughFlushAndSwap() {
+  void shouldStayConsistentAcrossFlushAndSwap() {
     fill(3000);
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     walk.advance(20);
     fixture.db(0).flush(true);
     fixture.set(0, "key0", "after the flush");
@@ -166,9 +166,9 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void shouldEmitWhatAFlushFreesBeforeTheWalkComesToIt() {
+  void shouldEmitEntriesThatAFlushFreesBeforeTheWalkReachesThem() {
     fill(3000);
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     fixture.keyspace.flush(true);
     while (fixture.keyspace.lazyFreeSlice(5)) {
       assertThat(fixture.keyspace.lazyFree().pendingObjects()).isPositive();
@@ -181,7 +181,7 @@ class SnapshotWalkTest {
   void shouldEmitExpiredEntriesAsTheyWere() {
     fill(300);
     fixture.clock.millis += 150;
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS);
     assertThat(fixture.expired).isNotEmpty();
     finish(walk);
@@ -190,7 +190,7 @@ class SnapshotWalkTest {
   @Test
   void shouldEmitNothingMoreOnceCancelled() {
     fill(1000);
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     walk.advance(10);
     fixture.db(2).flush(true);
     long before = walk.emittedEntries();
@@ -201,14 +201,14 @@ class SnapshotWalkTest {
     fill(1000);
     assertThat(walk.advance(1000)).isFalse();
     assertThat(walk.emittedEntries()).isEqualTo(before);
-    finish(cut());
+    finish(startSnapshot());
   }
 
   @Test
-  void l6_aSliceEndsWithItsBudget() {
+  void l6_aSliceStopsWhenItsTimeBudgetIsSpent() {
     fill(8_000);
     fixture.clock.nanosPerLook = 100;
-    SnapshotWalk walk = cut();
+    SnapshotWalk walk = startSnapshot();
     assertThat(walk.advance(Integer.MAX_VALUE, 50)).isTrue();
     // With per-slot tables, all buckets of a step may be empty.
     long least = fixture.form == Form.WHOLE ? 16 : 0;

@@ -175,7 +175,7 @@ class ValueTypeTest {
   }
 
   @Test
-  void shouldHandOverWhatAValueHoldsOnRenameAndDuplicateItOnCopy() {
+  void shouldMoveExternalMemoryOnRenameAndDuplicateItOnCopy() {
     long node = Memory.getLong(Entry.inlineAddress(putChain(0, "k", 5)));
     long renamed = fixture.rename(0, "k", 1, "renamed");
     assertThat(Memory.getLong(Entry.inlineAddress(renamed))).isEqualTo(node);
@@ -185,7 +185,7 @@ class ValueTypeTest {
   }
 
   @Test
-  void shouldKeepWhatFitsWhenAnInlineValueChangesItsSize() {
+  void shouldPreserveLeadingBytesWhenAnInlineValueIsResized() {
     long hash = fixture.hash("k");
     long address = fixture.stage(0, "k");
     long expireAt = fixture.clock.millis + 5;

@@ -65,7 +65,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldTellEveryWatcherOfAKey() {
+  void shouldNotifyEveryWatcherOfAKey() {
     Watcher second = new Watcher();
     Watcher third = new Watcher();
     watch(watcher, 0, "k");
@@ -95,7 +95,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldNotAbortWhenAKeyThatHadExpiredBeforeIsDeleted() {
+  void shouldNotAbortWhenAnAlreadyExpiredKeyIsDeleted() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     watch(watcher, 0, "k");
@@ -124,7 +124,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldNotAbortOnFlushOfAKeyThatHadExpiredBefore() {
+  void shouldNotAbortOnFlushOfAnAlreadyExpiredKey() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     watch(watcher, 0, "k");
@@ -134,7 +134,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldKeepItsBooksUnderRandomUse() {
+  void shouldMatchTheModelUnderRandomOperations() {
     SplittableRandom random = new SplittableRandom(5);
     Watcher[] watchers = new Watcher[20];
     Set<?>[] model = new Set<?>[watchers.length];

@@ -65,7 +65,7 @@ class KeyspaceExchangeTest {
   }
 
   @Test
-  void anEmptyDatasetShouldHoldNothingInItsMemoryButTables() {
+  void anEmptyDatasetShouldAllocateOnlyTables() {
     Holder empty = new Holder(form);
     assertThat(empty.memory.usedBytes()).isEqualTo(empty.keyspace.tableBytes());
     empty.keyspace.close();
@@ -74,7 +74,7 @@ class KeyspaceExchangeTest {
   }
 
   @Test
-  void shouldTakeOverAllEntriesOfAnotherKeyspaceAndLeaveItOurs() {
+  void shouldSwapAllEntriesWithAnotherKeyspace() {
     Holder served = new Holder(form);
     Holder incoming = new Holder(form);
     for (int i = 0; i < 5000; i++) {

@@ -43,7 +43,7 @@ class OldCollectionsTest {
   }
 
   @Test
-  void shouldRefuseWhatIsNoneAndReadNothingOutside() {
+  void shouldRejectCorruptInputWithoutReadingOutOfBounds() {
     byte[] ziplist = ziplist(List.of(12L, "text", 70_000L, "more", -5L));
     byte[] zipmap = zipmap(List.of("field", "value", "other", "x".repeat(300)));
     for (int cut = 0; cut < ziplist.length; cut++) {

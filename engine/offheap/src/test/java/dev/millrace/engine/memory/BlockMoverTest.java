@@ -43,7 +43,7 @@ class BlockMoverTest {
   }
 
   @Test
-  void shouldEmptyInOnePassTheSlabsThatItCalledReclaimable() {
+  void shouldFreeAllReclaimableSlabsInOnePass() {
     keep(2_000, 20_000);
     long used = memory.usedBytes();
     long packed = memory.reservedBytes() - memory.reclaimableBytes();
@@ -96,7 +96,7 @@ class BlockMoverTest {
   }
 
   @Test
-  void shouldKeepTheKernelFromMakingAHugePageOfAChunkThatGaveSlabsBack() throws IOException {
+  void shouldDisableHugePagesForAChunkWithReleasedSlabs() throws IOException {
     Assumptions.assumeTrue(Files.exists(Path.of("/sys/kernel/mm/transparent_hugepage")));
     keep(1, 4_000);
     assertThat(flagsOfMapping(blocks.getFirst())).contains(" nh");

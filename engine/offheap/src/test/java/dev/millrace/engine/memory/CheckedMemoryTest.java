@@ -58,7 +58,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldSayHowToSeeASiteThatWasNotNotedAmongMany() {
+  void shouldSuggestTheSitesPropertyWhenAnAllocationSiteWasNotSampled() {
     try (SlabAllocator allocator = new SlabAllocator()) {
       List<Long> blocks = new ArrayList<>();
       for (int i = 0; i < 1000; i++) {
@@ -148,7 +148,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldAcceptTheSpareBytesOnceTheyWereAskedFor() {
+  void shouldAllowAccessToSpareBytesAfterUsableBytesIsCalled() {
     try (SlabAllocator allocator = new SlabAllocator()) {
       long block = allocateHere(allocator, 97);
       assertFault(Fault.OUT_OF_BOUNDS, "allocateHere", () -> Memory.putByte(block + 97, (byte) 1));
@@ -199,7 +199,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void adoptedMemoryShouldReplaceWhatACrashedOwnerNeverDisowned() {
+  void adoptShouldReplaceAStaleOverlappingRegistration() {
     ByteBuffer buffer = ByteBuffer.allocateDirect(64);
     long address = MemorySegment.ofBuffer(buffer).address();
     Memory.adopt(address + 8, 8);

@@ -35,7 +35,7 @@ class LargeBlocksTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void shouldKeepEveryBlockWhateverIsAllocatedFreedAndResized(long seed) {
+  void shouldKeepBlocksIntactUnderRandomAllocateFreeAndResize(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<Block> live = new ArrayList<>();
     long expected = 0;
@@ -135,7 +135,7 @@ class LargeBlocksTest {
 
   @ParameterizedTest
   @ValueSource(longs = {40 * KIB, 200 * KIB, 250 * KIB})
-  void aBlockShouldTakeThePlaceAndMemoryOfTheOneFreedLastAndReadZeros(long bytes) {
+  void shouldReuseAndZeroTheMostRecentlyFreedBlock(long bytes) {
     long freed = blocks.allocate(200 * KIB, BlockUse.ZEROS);
     Memory.rawFill(freed, 200 * KIB, (byte) 7);
     blocks.free(freed);
@@ -148,7 +148,7 @@ class LargeBlocksTest {
   }
 
   @Test
-  void shouldGrowAValueAppendedToWithMovingItOnlyWhenItHasDoubled() {
+  void shouldMoveAGrowingBlockOnlyWhenItsSizeDoubles() {
     long block = blocks.allocate(33 * KIB, BlockUse.ZEROS);
     int moves = 0;
     for (long bytes = 34 * KIB; bytes < 12 * MIB; bytes += KIB) {
@@ -160,7 +160,7 @@ class LargeBlocksTest {
   }
 
   @Test
-  void shouldMoveWhatHasShrunkToAShorterPlaceSoThatManySuchStillShareAMapping() {
+  void shouldMoveShrunkenBlocksToSmallerSlotsInASharedMapping() {
     for (int i = 0; i < 200; i++) {
       long block = blocks.allocate(i % 2 == 0 ? 7 * MIB : 12 * MIB, BlockUse.ZEROS);
       Memory.rawPutLong(block, i);

@@ -43,7 +43,7 @@ class LoansTest {
   }
 
   @Test
-  void l3_aBorrowerShouldFindHisBytesWhateverIsFreedAndAllocatedMeanwhile() {
+  void l3_aLentBlockShouldStayIntactUnderRandomAllocateAndFree() {
     SplittableRandom random = new SplittableRandom(20261225);
     List<Long> owned = new ArrayList<>();
     List<Borrowed> borrowed = new ArrayList<>();
@@ -74,7 +74,7 @@ class LoansTest {
 
   @ParameterizedTest
   @ValueSource(longs = {BYTES, 10 * MIB})
-  void l3_ofADatasetThatIsReplacedOnlyWhatIsLentShouldStayMapped(long bytes) {
+  void l3_onlyLentBlocksShouldStayMappedWhenTheDatasetIsReplaced(long bytes) {
     Borrowed kept = borrow(marked(bytes, 1));
     Borrowed freed = borrow(marked(bytes, 2));
     memory.free(freed.block);
@@ -93,7 +93,7 @@ class LoansTest {
   }
 
   @Test
-  void l7_onlySoManyBlocksShouldBeLentAtATime() {
+  void l7_theNumberOfLentBlocksShouldBeBounded() {
     List<Borrowed> borrowed = new ArrayList<>();
     for (int i = 0; i < Loans.BLOCKS_MAX; i++) {
       borrowed.add(borrow(marked(BYTES, i)));

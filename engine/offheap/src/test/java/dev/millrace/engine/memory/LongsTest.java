@@ -9,7 +9,7 @@ class LongsTest {
   private static final int NUMBERS = 1_000_000;
 
   @Test
-  void shouldKeepAMillionNumbersOffTheHeapAndGiveTheirMemoryBack() {
+  void shouldStoreAMillionNumbersOffHeapAndReleaseTheMemory() {
     long mapped = Pages.mappedBytes();
     try (Longs numbers = new Longs()) {
       for (long i = 0; i < NUMBERS; i++) {

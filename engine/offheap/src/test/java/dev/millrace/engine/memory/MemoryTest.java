@@ -77,7 +77,7 @@ class MemoryTest {
   }
 
   @Test
-  void shouldCompareKeywordsInAnyCase() {
+  void shouldCompareKeywordsIgnoringCase() {
     byte[] keyword = "keepttl".getBytes(StandardCharsets.US_ASCII);
     put(base, "KeePTTL");
     assertThat(Memory.equalIgnoreCase(base, 7, keyword)).isTrue();
@@ -87,7 +87,7 @@ class MemoryTest {
   }
 
   @Test
-  void shouldHashEveryLengthDependingOnEveryBit() {
+  void everyInputBitShouldAffectTheHashAtEveryLength() {
     SplittableRandom random = new SplittableRandom(3);
     for (int bytes = 1; bytes <= 130; bytes++) {
       byte[] key = new byte[bytes];
@@ -143,7 +143,7 @@ class MemoryTest {
   }
 
   @Test
-  void shouldSayHowMuchTheSystemRefused() {
+  void shouldReportTheRequestedSizeWhenMmapFails() {
     assertThat(catchThrowable(() -> Pages.map(1L << 60)))
         .isInstanceOf(OutOfMemoryError.class)
         .hasMessageContaining(String.valueOf(1L << 60));

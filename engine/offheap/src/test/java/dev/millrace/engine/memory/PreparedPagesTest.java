@@ -22,7 +22,7 @@ class PreparedPagesTest {
   }
 
   @Test
-  void shouldGiveThePreparedMappingAndMapNoOther() {
+  void shouldReturnThePreparedMappingWithoutMappingAgain() {
     pages.prepare(20 * CHUNK);
     awaitMapped(20 * CHUNK);
     long address = pages.take(20 * CHUNK);
@@ -35,7 +35,7 @@ class PreparedPagesTest {
   }
 
   @Test
-  void shouldMapAtOnceWhatIsNotReadyOrHasAnotherLength() {
+  void shouldMapSynchronouslyIfNoMatchingMappingIsReady() {
     pages.prepare(200 * CHUNK);
     long early = pages.take(200 * CHUNK);
     pages.prepare(CHUNK);
@@ -47,7 +47,7 @@ class PreparedPagesTest {
   }
 
   @Test
-  void shouldKeepNoMoreThanThreeWhateverIsAskedFor() {
+  void shouldKeepAtMostThreePreparedMappings() {
     for (int chunks = 1; chunks <= 40; chunks++) {
       pages.prepare(chunks * CHUNK);
       pages.prepare(chunks * CHUNK);
@@ -56,7 +56,7 @@ class PreparedPagesTest {
   }
 
   @Test
-  void shouldGiveBackWhatIsStillBeingPreparedWhenItCloses() {
+  void shouldReleaseMappingsStillBeingPreparedOnClose() {
     for (int round = 0; round < 100; round++) {
       pages.prepare(500 * CHUNK);
       pages.prepare(CHUNK);

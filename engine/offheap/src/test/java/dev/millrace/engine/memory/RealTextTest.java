@@ -43,7 +43,7 @@ class RealTextTest {
   }
 
   @Test
-  void shouldWriteSeventeenRightDigitsOfAnyDouble() {
+  void shouldWriteSeventeenCorrectDigitsOfAnyDouble() {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < ROUNDS; i++) {
       double value = drawn(random);
@@ -83,7 +83,7 @@ class RealTextTest {
   }
 
   @Test
-  void shouldReadTheMiddleBetweenTwoDoublesAsTheEvenOne() {
+  void shouldRoundHalfwayCasesToEven() {
     SplittableRandom random = new SplittableRandom(4);
     for (int i = 0; i < 20_000; i++) {
       double value = Math.abs(drawn(random));
@@ -130,7 +130,7 @@ class RealTextTest {
   }
 
   @Test
-  void shouldTellWhatADoubleCannotHold() {
+  void shouldReportOutOfRangeValues() {
     for (String beyond : new String[] {"1e400", "-1e400", "1e-400", "1e999999999999", "0x1p5000"}) {
       parse(beyond);
       assertThat(parser.outOfRange()).as(beyond).isTrue();

@@ -99,7 +99,7 @@ class SlabAllocatorTest {
   }
 
   @Test
-  void shouldOfferEveryMultipleOfEightUpTo256AndWasteAtMostAnEighthAbove() {
+  void sizeClassesShouldStepByEightUpTo256ThenWasteAtMostAnEighth() {
     for (int bytes = 1; bytes <= SizeClass.MAX_BYTES; bytes++) {
       int sizeClass = SizeClass.of(bytes);
       int size = SizeClass.bytes(sizeClass);

@@ -40,7 +40,7 @@ class SlotHashingTest {
   }
 
   @Test
-  void shouldMakeTheCrcThatRedisDocuments() {
+  void shouldMatchTheCrcTestVectorInTheRedisDocs() {
     assertThat(with("123456789", address -> Crc16.of(address, 9))).isEqualTo(0x31c3);
   }
 
@@ -54,19 +54,19 @@ class SlotHashingTest {
     "a{foo}b{bar}, 12182",
     "a}{foo}, 12182",
   })
-  void shouldKnowTheSlotsOfWellKnownKeys(String key, int slot) {
+  void shouldComputeTheSlotsOfWellKnownKeys(String key, int slot) {
     assertThat(slot(key)).isEqualTo(slot);
   }
 
   @Test
-  void shouldGiveKeysWithOneTagOneSlot() {
+  void shouldMapKeysWithTheSameHashTagToTheSameSlot() {
     assertThat(slot("{user1000}.following")).isEqualTo(slot("{user1000}.followers"));
     assertThat(slot("{user1000}.following")).isEqualTo(slot("user1000"));
   }
 
   @ParameterizedTest
   @CsvSource({"foo{}{bar}", "foo{bar", "foo}bar{", "{}", "{", "}{", "foo{}"})
-  void shouldTakeAllOfAKeyWithoutATag(String key) {
+  void shouldHashTheWholeKeyIfItHasNoHashTag(String key) {
     assertThat(slot(key)).isEqualTo(slowCrc(key) & SlotHashing.SLOTS - 1);
   }
 
@@ -77,7 +77,7 @@ class SlotHashingTest {
   }
 
   @Test
-  void shouldAgreeWithTheDefinitionForBytesAndLengthsOfAllKinds() {
+  void shouldMatchTheReferenceImplementationForRandomKeys() {
     SplittableRandom random = new SplittableRandom(3);
     for (int i = 0; i < 20_000; i++) {
       StringBuilder built = new StringBuilder();
@@ -95,7 +95,7 @@ class SlotHashingTest {
   }
 
   @Test
-  void shouldCarryTheSlotAboveTheBitsOfThePlainHash() {
+  void shouldStoreTheSlotInTheHighBitsOfTheHash() {
     SplittableRandom random = new SplittableRandom(4);
     for (int i = 0; i < 1_000; i++) {
       String key = "key:" + random.nextLong();

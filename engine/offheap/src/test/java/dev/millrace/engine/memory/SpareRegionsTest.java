@@ -13,7 +13,7 @@ class SpareRegionsTest {
   private final long mappedBefore = Pages.mappedBytes();
 
   @Test
-  void whatWasGivenBackShouldServeTheNextOfAboutThatLength() {
+  void aReturnedRegionShouldBeReusedForASimilarSize() {
     try (SpareRegions spares = new SpareRegions()) {
       Region region = spares.take(300_000);
       assertThat(region.bytes()).isGreaterThanOrEqualTo(300_000);
@@ -30,7 +30,7 @@ class SpareRegionsTest {
   }
 
   @Test
-  void l7_itShouldNeverKeepMoreThanSixteenMegabytes() {
+  void l7_thePoolShouldNeverExceedSixteenMegabytes() {
     SplittableRandom random = new SplittableRandom(5);
     try (SpareRegions spares = new SpareRegions()) {
       for (int round = 0; round < 50; round++) {

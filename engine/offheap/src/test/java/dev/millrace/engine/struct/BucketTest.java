@@ -12,7 +12,7 @@ class BucketTest {
   };
 
   @Test
-  void theLikelyEntryShouldBeTheOneWithTheFingerprintWhereverItIsInTheChain() {
+  void likelyShouldFindTheMatchingFingerprintAnywhereInTheChain() {
     SlabAllocator memory = new SlabAllocator();
     long head = memory.allocateZeroed(Bucket.BYTES);
     for (int added = 0; added < FINGERPRINTS.length; added++) {

@@ -23,7 +23,7 @@ class DictModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-  void shouldAgreeWithAHashMapWhileWalksScansAndFlushesGoOn(long seed) {
+  void shouldMatchAHashMapDuringWalksScansAndFlushes(long seed) {
     try (DictFixture fixture = new DictFixture()) {
       new Run(seed, fixture).play();
     }

@@ -80,7 +80,7 @@ class DictTest {
   /** DEBUG DIGEST relies on this: a key visited twice would cancel out of the XOR. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 100, 1000})
-  void shouldScanEachKeyOnceHoweverFarTheTableHasMoved(int steps) {
+  void shouldScanEachKeyOnceAtAnyStageOfARehash(int steps) {
     int keys = 5000;
     fill(0, keys);
     finishRehash();
@@ -177,7 +177,7 @@ class DictTest {
   }
 
   @Test
-  void shouldPutDifferentEntriesWhenSomeAreAskedFor() {
+  void shouldSampleDistinctEntries() {
     SplittableRandom random = new SplittableRandom(6);
     fill(0, 3000);
     long[] into = new long[16];
@@ -193,7 +193,7 @@ class DictTest {
   }
 
   @Test
-  void shouldEmitTheCutEvenWhenTheDictIsFlushedUnderTheWalk() {
+  void shouldEmitTheSnapshotEvenIfTheDictIsFlushedDuringTheWalk() {
     fill(0, 3000);
     Map<Long, Long> emitted = new HashMap<>();
     Walk walk = dict.startWalk(e -> emitted.put(DictFixture.key(e), DictFixture.value(e)));
@@ -228,7 +228,7 @@ class DictTest {
   }
 
   @Test
-  void shouldTakeUpADictThatWasPutAwayOffHeap() {
+  void shouldLoadADictWhoseStateWasStoredOffHeap() {
     DictWalks walks = new DictWalks();
     Dict first = Dict.unbound(fixture.memory, fixture, walks);
     first.create();
@@ -258,7 +258,7 @@ class DictTest {
   }
 
   @Test
-  void shouldNotGrowWhereOtherThingsHadToGoForIt() {
+  void shouldDelayGrowingWhenThatWouldExceedTheMemoryLimit() {
     fill(0, 3072);
     finishRehash();
     long full = dict.memoryBytes();
@@ -276,7 +276,7 @@ class DictTest {
   }
 
   @Test
-  void shouldMoveNothingWhenRoomWasReserved() {
+  void shouldNotRehashWhenCapacityWasReserved() {
     dict.reserve(10_000);
     for (long key = 0; key < 10_000; key++) {
       fixture.insert(key, key);
@@ -285,7 +285,7 @@ class DictTest {
   }
 
   @Test
-  void shouldFindNothingElseWhenTouchedAhead() {
+  void prefetchingShouldNotChangeLookupResults() {
     fill(0, 100);
     for (long key = 0; key < 200; key++) {
       long hash = fixture.hashOf(key);
@@ -296,7 +296,7 @@ class DictTest {
   }
 
   @Test
-  void shouldReachInADictThatWasPutAwayWhatALookUpWouldFind() {
+  void prefetchingAStoredDictShouldReachTheSameEntryAsALookup() {
     Dict stored = Dict.unbound(fixture.memory, fixture, new DictWalks());
     stored.create();
     long state = fixture.memory.allocate(Dict.STATE_BYTES);
@@ -330,7 +330,7 @@ class DictTest {
   }
 
   @Test
-  void shouldRejectWhatCannotBeAnEntry() {
+  void shouldRejectInvalidEntryAddresses() {
     assertThatThrownBy(() -> dict.insert(0, 1)).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> dict.insert(1L << 48, 1)).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> dict.replace(8, 16, 1)).isInstanceOf(IllegalStateException.class);

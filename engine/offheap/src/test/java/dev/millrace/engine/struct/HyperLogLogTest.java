@@ -21,7 +21,7 @@ class HyperLogLogTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1_000, 10_000, 50_000})
-  void shouldHaveAStandardErrorWithinWhatIsPromised(int cardinality) {
+  void shouldStayWithinTheDocumentedStandardError(int cardinality) {
     SplittableRandom random = new SplittableRandom(42);
     int[] histogram = new int[64];
     double squares = 0;
@@ -50,7 +50,7 @@ class HyperLogLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void shouldHoldInRunsWhatItHoldsInRegisters(long seed) {
+  void sparseAndDenseEncodingsShouldHoldTheSameRegisters(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     try (Region region = new Region(3 * HyperLogLog.DENSE_BYTES + 64)) {
       long dense = region.address();
@@ -101,7 +101,7 @@ class HyperLogLogTest {
   }
 
   @Test
-  void shouldRefuseRunsOfMoreRegistersThanAnIntegerCounts() {
+  void shouldRejectSparseRunsWhoseTotalOverflowsAnInt() {
     int runs = Integer.MAX_VALUE / HyperLogLog.REGISTERS + 1;
     int bytes = HyperLogLog.HEADER_BYTES + 2 * runs + 1;
     try (Region region = new Region(bytes + HyperLogLog.DENSE_BYTES)) {

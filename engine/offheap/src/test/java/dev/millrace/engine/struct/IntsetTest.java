@@ -60,7 +60,7 @@ class IntsetTest {
   }
 
   @Test
-  void shouldBeLaidOutAsTheFormatSays() {
+  void shouldMatchTheIntsetBinaryFormat() {
     try (Numbers numbers = new Numbers()) {
       numbers.add(5);
       numbers.add(-2);
@@ -73,7 +73,7 @@ class IntsetTest {
   }
 
   @Test
-  void shouldSeeDamage() {
+  void shouldDetectCorruption() {
     try (Numbers numbers = new Numbers()) {
       for (int i = 0; i < 10; i++) {
         numbers.add(i * 3L);

@@ -72,7 +72,7 @@ class ListpackTest {
     "abc, 8361626304",
     "-0, 822d3003",
   })
-  void shouldEncodeAsTheFormatSays(String text, String hex) {
+  void shouldMatchTheListpackBinaryFormat(String text, String hex) {
     try (Pack pack = new Pack()) {
       pack.insert(0, text);
       byte[] element = HexFormat.of().parseHex(hex);
@@ -158,7 +158,7 @@ class ListpackTest {
   }
 
   @Test
-  void shouldCountBeyondWhatTheHeaderCanSay() {
+  void shouldCountElementsWhenTheHeaderCountOverflows() {
     try (Pack pack = new Pack()) {
       pack.room(1 << 18);
       for (int i = 0; i < 65534; i++) {
@@ -196,14 +196,14 @@ class ListpackTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
-  void shouldSeeDamageOrStaySafeToWalk(long seed) {
+  void corruptListpacksShouldBeRejectedOrSafeToIterate(long seed) {
     walkCorruptListpacks(seed);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {2, 3})
   @Tag("long")
-  void shouldSeeDamageOrStaySafeToWalkWithTheRemainingSeeds(long seed) {
+  void corruptListpacksShouldBeRejectedOrSafeToIterateWithMoreSeeds(long seed) {
     walkCorruptListpacks(seed);
   }
 

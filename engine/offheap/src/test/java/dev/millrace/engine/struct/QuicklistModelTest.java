@@ -67,7 +67,7 @@ class QuicklistModelTest {
 
   @ParameterizedTest
   @CsvSource({"-1, 1", "-2, 2", "-5, 3", "4, 4", "1, 5", "0, 6", "32, 7", "1000, 8", "-1, 9"})
-  void shouldBeTheSameListAsTheModelWhateverIsDone(int limit, long seed) {
+  void shouldMatchTheModelUnderRandomOperations(int limit, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     list.limits(limit);
     list.create();
@@ -185,7 +185,7 @@ class QuicklistModelTest {
   }
 
   @Test
-  void shouldKeepNoMoreThanOneElementInANodeWhenToldSo() {
+  void shouldStoreOneElementPerNodeWhenTheLimitIsOne() {
     list.limits(1);
     list.create();
     for (int i = 0; i < 10; i++) {
@@ -215,7 +215,7 @@ class QuicklistModelTest {
   }
 
   @Test
-  void shouldTakeTheMiddleOutWithoutFreeingItAtOnce() {
+  void shouldDetachARemovedRangeForLazyFreeing() {
     list.limits(-1);
     list.create();
     for (int i = 0; i < 20_000; i++) {

@@ -217,7 +217,7 @@ class TreeModelTest {
   }
 
   @Test
-  void shouldBeTakenUpFromWhereItWasStored() {
+  void shouldLoadFromStoredState() {
     try (TreeFixture fixture = new TreeFixture()) {
       for (int i = 0; i < 5000; i++) {
         fixture.insert(i, i);
@@ -239,7 +239,7 @@ class TreeModelTest {
   }
 
   @Test
-  void shouldFillItsLeavesWhenSlotsComeInOrder() {
+  void shouldPackLeavesFullyOnSequentialInserts() {
     for (int direction = -1; direction <= 1; direction += 2) {
       try (TreeFixture fixture = new TreeFixture()) {
         int slots = 20_000;

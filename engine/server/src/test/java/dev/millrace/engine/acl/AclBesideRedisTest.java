@@ -49,7 +49,7 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldTakeRulesAsRedisDoes() {
+  void shouldParseRulesAsRedisDoes() {
     rules("u", "on", "off", ">pw||>pw2", "<pw", "<nosuch", "nopass", ">x", "resetpass");
     rules("u", "#2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824", "#abc", "!abc");
     rules("u", "#2CF24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824");
@@ -65,7 +65,7 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldTellWhatCommandsAUserMayRunAsRedisDoes() {
+  void shouldDescribeCommandPermissionsAsRedisDoes() {
     rules("u", "+get", "+GET", "-get", "+@all", "-get", "+get", "-@all", "allcommands");
     rules(
         "u", "nocommands", "+@read", "-@read", "+@all||-@dangerous", "+config|get", "-config|get");
@@ -82,13 +82,13 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldTakeSelectorsAsRedisDoes() {
+  void shouldParseSelectorsAsRedisDoes() {
     rules("u", "(+get ~x)", "(+set %W~y &c)||(~z +@read)", "clearselectors", "(on)", "(foo)");
     rules("u", "(+get||~x)", "(||~u||+set||)", "(+get", "(+get||(+set)", "( +get )", "reset");
   }
 
   @Test
-  void shouldJudgeCallsAsRedisDoes() {
+  void shouldAuthorizeCommandsAsRedisDoes() {
     // Redis lists category exceptions in arbitrary order, so compare only ACL DRYRUN results.
     talk.play(
         """
@@ -228,7 +228,7 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldGiveAScriptTheRightsOfItsCaller() {
+  void shouldRunAScriptWithItsCallersPermissions() {
     talk.play(
         """
         0 ACL|SETUSER|b|on|nopass|+@all|-set|~a*|resetchannels|&c*
@@ -250,7 +250,7 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldAskForThePasswordOfTheDefaultUser() {
+  void shouldRequireTheDefaultUsersPassword() {
     talk.play(
         """
         0 AUTH|x
@@ -283,7 +283,7 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldCloseTheConnectionsOfUsersThatAreGoneOrLostTheirChannels() {
+  void shouldDisconnectUsersThatAreDeletedOrLoseChannelAccess() {
     talk.play(
         """
         0 ACL|SETUSER|bob|reset|on|nopass|+@all|~*|&a*|&b
@@ -442,7 +442,7 @@ class AclBesideRedisTest {
   };
 
   @Test
-  void shouldJudgeRandomCallsUnderRandomRulesAsRedisDoes() {
+  void shouldAuthorizeRandomCommandsUnderRandomRulesAsRedisDoes() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     List<String> said = new ArrayList<>();
@@ -474,7 +474,7 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldMakePasswordsOfTheLengthAskedFor() {
+  void shouldGeneratePasswordsOfTheRequestedLength() {
     for (Map.Entry<String, Integer> asked :
         Map.of("1", 1, "5", 2, "256", 64, "4096", 1024).entrySet()) {
       assertThat(talk.ours(0).text("ACL", "GENPASS", asked.getKey()))
@@ -493,7 +493,7 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldJudgeKeysThatNoArgumentOrOnlyAnOptionNamesAsRedisDoes() {
+  void shouldAuthorizeMigrateKeysAndSortPatternsAsRedisDoes() {
     talk.say(0, "ACL", "SETUSER", "m", "+@all", "%R~read*", "%W~write*", "%RW~rw*");
     for (String key : List.of("rw", "read", "write")) {
       talk.say(0, "ACL", "DRYRUN", "m", "MIGRATE", "h", "1", key, "0", "5");

@@ -43,7 +43,7 @@ class AclFileTest {
   }
 
   @Test
-  void shouldFindAnAclFileWhoseNameHasOtherLetters() throws Exception {
+  void shouldFindAnAclFileWithANonAsciiName() throws Exception {
     Path file = Files.writeString(directory.resolve("nutz\u00e9r.acl"), USERS);
     try (InProcessServer server =
         InProcessServer.start(directory, "--appendonly", "no", "--aclfile", file.toString())) {
@@ -54,7 +54,7 @@ class AclFileTest {
   }
 
   @Test
-  void shouldRefuseAUserWhoseNameAndRulesAreOneWord() {
+  void shouldRejectAUserWhoseNameAndRulesAreASingleArgument() {
     assertThatThrownBy(() ->
             InProcessServer.start(
                 directory, "--appendonly", "no", "--user", "app on >secret ~* +@all"))
@@ -64,19 +64,19 @@ class AclFileTest {
   }
 
   @Test
-  void loadingShouldEndWhoIsNotTheDefaultUserAsRedisDoes() throws Exception {
+  void aclLoadShouldDisconnectNonDefaultUsersAsRedisDoes() throws Exception {
     Path file = aclFile(USERS);
     Path theirFile = Files.writeString(directory.resolve("theirs.acl"), USERS);
     try (InProcessServer ours =
             InProcessServer.start(directory, "--appendonly", "no", "--aclfile", file.toString());
         RealRedis real = RealRedis.start("--aclfile", theirFile.toString())) {
       for (int port : List.of(ours.port(), real.port())) {
-        endsWhoIsNotDefault(port);
+        assertNonDefaultUsersAreDisconnected(port);
       }
     }
   }
 
-  private static void endsWhoIsNotDefault(int port) {
+  private static void assertNonDefaultUsersAreDisconnected(int port) {
     try (RespClient bystander = RespClient.connect(port);
         RespClient other = RespClient.connect(port);
         RespClient caller = RespClient.connect(port)) {
@@ -140,7 +140,7 @@ class AclFileTest {
   }
 
   @Test
-  void shouldCloseTheConnectionsOfUsersTheFileNoLongerNames() throws Exception {
+  void shouldDisconnectUsersRemovedFromTheFile() throws Exception {
     Path file = aclFile(USERS);
     try (InProcessServer server =
             InProcessServer.start(directory, "--appendonly", "no", "--aclfile", file.toString());
@@ -154,7 +154,7 @@ class AclFileTest {
   }
 
   @Test
-  void shouldNotStartWithUsersItCannotTakeOver() throws Exception {
+  void shouldNotStartWithInvalidOrConflictingUserDefinitions() throws Exception {
     Path file = aclFile("user ann on +nosuch\n");
     assertThatThrownBy(() ->
             InProcessServer.start(directory, "--appendonly", "no", "--aclfile", file.toString()))
@@ -169,7 +169,7 @@ class AclFileTest {
   }
 
   @Test
-  void shouldTakeUsersFromTheConfigurationFile() throws Exception {
+  void shouldLoadUsersFromTheConfigurationFile() throws Exception {
     Path lines =
         Files.writeString(
             directory.resolve("users.conf"),

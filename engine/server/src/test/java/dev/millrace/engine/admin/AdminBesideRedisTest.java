@@ -65,7 +65,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldAskForThePasswordAsRedisDoes() {
+  void shouldRequireThePasswordAsRedisDoes() {
     try (AdminFixture admin = new AdminFixture()) {
       admin.same(
           0,
@@ -94,7 +94,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldAnswerClientAsRedisDoes() {
+  void clientSubcommandsShouldMatchRedis() {
     try (AdminFixture admin = new AdminFixture()) {
       for (int client = 0; client < 2; client++) {
         admin.same(
@@ -146,7 +146,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldDescribeAClientInTheFieldsOfRedis() {
+  void clientInfoShouldHaveTheSameFieldsAsRedis() {
     try (AdminFixture admin = new AdminFixture()) {
       List<String> ours = fields(admin.both.ourReply(0, "CLIENT", "INFO"));
       List<String> theirs = fields(admin.both.theirReply(0, "CLIENT", "INFO"));
@@ -227,7 +227,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldDocumentEveryCommandInTheShapeOfRedis() {
+  void commandDocsShouldHaveTheSameStructureAsRedis() {
     try (AdminFixture admin = new AdminFixture()) {
       for (Command command : knownToRedis(admin)) {
         String name = command.name();
@@ -275,7 +275,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldFindKeysAndNamesOfCommandsAsRedisDoes() {
+  void commandGetkeysAndListShouldMatchRedis() {
     try (AdminFixture admin = new AdminFixture()) {
       for (int client = 0; client < 2; client++) {
         admin.same(
@@ -456,7 +456,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldTellTheSameSizeOfADumpAsRedisInDebugObject() {
+  void debugObjectShouldReportTheSameSerializedLengthAsRedis() {
     try (AdminFixture admin = new AdminFixture(1)) {
       for (String value : List.of("abc", "12345", "-1", "0123456789abcdefghi", "")) {
         admin.both.same(0, "SET", "k", value);
@@ -512,7 +512,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldStartAndRefuseSavesAsRedisWordsIt() {
+  void bgsaveAndBgrewriteaofShouldUseTheSameRepliesAsRedis() {
     try (AdminFixture admin = new AdminFixture(1)) {
       assertThat(admin.both.ourReply(0, "BGSAVE")).isEqualTo("+Background saving started\r\n");
       admin.answer = Persistence.Answer.SCHEDULED;

@@ -70,7 +70,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldWriteTheConfigurationFileAndAnswerWhenItIsThere() throws Exception {
+  void configRewriteShouldReplyAfterTheFileIsWritten() throws Exception {
     one.text("CONFIG", "SET", "maxmemory", "3gb", "requirepass", "a\"b");
     assertThat(one.text("CONFIG", "REWRITE")).isEqualTo("OK");
 
@@ -80,7 +80,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldKeepTheMasterThatSentinelNamesInOneTransaction() throws Exception {
+  void shouldPersistTheMasterSetBySentinelsReconfigurationTransaction() throws Exception {
     one.sendRaw(
         """
         MULTI
@@ -99,7 +99,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldRunATransactionThroughWhileItsFilesAreWrittenAndAnswerInOrder() {
+  void aTransactionThatWritesFilesShouldCompleteAndReplyInOrder() {
     one.sendRaw(
         """
         SET k 1
@@ -131,7 +131,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldSayWhyTheConfigurationFileCannotBeWritten() throws Exception {
+  void shouldReportWhyConfigRewriteFailed() throws Exception {
     Files.delete(file);
     Files.createDirectory(file);
 
@@ -142,7 +142,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldSaveWhatRedisLoads() {
+  void shouldSaveAnRdbThatRedisCanLoad() {
     one.text("SET", "a", "1");
     one.text("SET", "b", "x".repeat(1000), "EX", "100000");
     String digest = one.text("DEBUG", "DIGEST");
@@ -157,7 +157,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldCloseTheClientsThatAreKilledAndNoOther() {
+  void clientKillShouldCloseOnlyMatchingClients() {
     String id = two.text("CLIENT", "ID");
     two.text("CLIENT", "SETNAME", "victim");
     assertThat(one.text("CLIENT", "LIST")).contains("name=victim").contains("id=" + id + " ");
@@ -181,7 +181,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldDropTheRepliesAClientDoesNotWant() {
+  void clientReplyOffAndSkipShouldSuppressReplies() {
     one.send("CLIENT", "REPLY", "OFF");
     one.send("SET", "a", "1");
     one.send("CLIENT", "REPLY", "ON");
@@ -192,7 +192,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldEndAWaitFromAnotherClient() throws Exception {
+  void clientUnblockShouldInterruptWait() throws Exception {
     String id = two.text("CLIENT", "ID");
     two.text("SET", "a", "1");
     two.send("WAIT", "1", "0");
@@ -207,7 +207,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldNotCountAnExecAsFailedForACommandThatFailedInIt() {
+  void shouldNotCountExecAsFailedWhenAQueuedCommandFails() {
     one.text("SET", "a", "1");
     one.text("MULTI");
     one.text("LPUSH", "a", "1");
@@ -223,7 +223,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldCountInUsedMemoryOnlyWhatTheServerIsUsedFor() {
+  void usedMemoryShouldTrackDataAndNotJavaHeapGarbage() {
     long before = memory("used_memory");
     one.text("SET", "a", "x".repeat(100_000));
     for (int i = 0; i < 1000; i++) {
@@ -259,7 +259,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldCountInInfoAndSetBackWithResetstat() {
+  void resetstatShouldClearInfoCounters() {
     one.call("GET", "nokey");
     one.call("NOSUCH");
     assertThat(one.text("INFO", "everything"))
@@ -274,7 +274,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldCountWhatIsReadAndWrittenSinceResetstat() {
+  void shouldCountNetworkIoSinceResetstat() {
     one.text("ECHO", "x".repeat(10_000));
     one.text("CONFIG", "RESETSTAT");
     for (int i = 0; i < 5; i++) {
@@ -287,7 +287,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldShowWhatAScriptCalledInSlowLogAndHistograms() {
+  void shouldRecordScriptCommandsInSlowlogAndHistograms() {
     one.text("CONFIG", "SET", "slowlog-log-slower-than", "0");
     one.call("EVAL", "return redis.call('get', 'within')", "0");
 
@@ -296,14 +296,14 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldSetAllOrNoneOnALiveServer() {
+  void configSetShouldBeAtomicOnALiveServer() {
     assertThat(one.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "hz", "x"))
         .isInstanceOf(RespError.class);
     assertThat(one.text("CONFIG", "GET", "maxmemory-policy")).contains("noeviction");
   }
 
   @Test
-  void shouldSaveAtOnceThatEverythingWasFlushed() throws Exception {
+  void flushallShouldSaveAnEmptyRdbImmediately() throws Exception {
     one.text("CONFIG", "SET", "save", "3600 1000");
     one.text("SET", "a", "1");
     one.text("SAVE");
@@ -322,7 +322,7 @@ class AdminServerTest {
 
   @Test
   @Tag("long")
-  void shouldTellWhenExpiryTookLong() throws Exception {
+  void shouldReportASlowExpireCycleAsALatencyEvent() throws Exception {
     one.text("CONFIG", "SET", "latency-monitor-threshold", "1");
     one.text("EVAL", "for i = 1, 20000 do redis.call('set', 'key:' .. i, i, 'px', 50) end", "0");
     while (!one.text("LATENCY", "LATEST").contains("expire-cycle")) {
@@ -331,7 +331,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldEndWhenTold() throws Exception {
+  void shouldStopOnShutdown() throws Exception {
     one.send("SHUTDOWN", "NOSAVE");
 
     assertThat(shutdown.await(20, TimeUnit.SECONDS)).isTrue();

@@ -38,7 +38,7 @@ class GreetingsTest {
   }
 
   @Test
-  void shouldLeaveAloneWhenAKeyWasUsedIfAskedTo() {
+  void clientNoTouchShouldNotUpdateAccessTimes() {
     try (AdminFixture admin = new AdminFixture()) {
       CommandRunner runner = admin.both.runner();
       CommandRunner.Session client = runner.client();
@@ -64,7 +64,7 @@ class GreetingsTest {
   }
 
   @Test
-  void shouldNotCountAsAnErrorWhatLibrariesAskToSeeWhetherItIsThere() {
+  void shouldNotCountClientLibraryFeatureProbesAsErrors() {
     try (InProcessServer server = InProcessServer.start(directory)) {
       RespClient client = server.client();
       assertThat(client.wire("CLIENT", "MAINT_NOTIFICATIONS", "ON", "moving-endpoint-type", "none"))

@@ -43,7 +43,7 @@ class BlockingClientTest {
   }
 
   @Test
-  void shouldApplyAChangedTimeoutToAReadThatAlreadyWaits() throws IOException {
+  void shouldApplyAChangedTimeoutToAReadInProgress() throws IOException {
     AtomicInteger polls = new AtomicInteger();
     Transport transport =
         PLAIN.withReadTimeout(() -> polls.incrementAndGet() < 3 ? Long.MAX_VALUE : 0, 1);

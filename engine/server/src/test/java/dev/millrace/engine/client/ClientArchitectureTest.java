@@ -24,7 +24,7 @@ import io.netty.util.NetUtil;
     importOptions = ImportOption.DoNotIncludeTests.class)
 class ClientArchitectureTest {
   @ArchTest
-  static final ArchRule theClientKnowsNoServer =
+  static final ArchRule clientDoesNotDependOnServerCode =
       classes()
           .should()
           .onlyDependOnClassesThat(

@@ -29,7 +29,7 @@ class DuplexSocketTest {
       };
 
   @Test
-  void shouldSendWhatWasQueuedBeforeItConnectedAndCloseWhenTheReceiverReturns() throws Exception {
+  void shouldSendQueuedDataOnConnectAndCloseWhenTheReceiverReturns() throws Exception {
     try (LocalPeer peer = new LocalPeer()) {
       DuplexSocket socket = DuplexSocket.to(peer.endpoint(), Transport.plain(64), "test");
       socket.send(bytes("one"));
@@ -49,7 +49,7 @@ class DuplexSocketTest {
   }
 
   @Test
-  void shouldEndAWaitingReadWhenItIsClosed() throws Exception {
+  void closeShouldUnblockAPendingRead() throws Exception {
     try (LocalPeer peer = new LocalPeer();
         Socket client = new Socket()) {
       peer.endpoint().connect(client);

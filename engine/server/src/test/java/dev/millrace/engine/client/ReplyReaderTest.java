@@ -42,7 +42,7 @@ class ReplyReaderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"\r\n", "+OK\n", "HTTP\r\n", ":x\r\n", "$1\r\nab\r\n"})
-  void shouldRefuseWhatIsNotResp(String input) {
+  void shouldRejectInvalidResp(String input) {
     assertThatThrownBy(reader(input)::read)
         .isInstanceOf(IOException.class)
         .hasMessageStartingWith("the peer sent");

@@ -27,7 +27,7 @@ class CollectionEventsBesideRedisTest {
   }
 
   @Test
-  void shouldTellOfEachCommandWhatRedisTells() {
+  void shouldPublishTheSameKeyspaceEventsAsRedis() {
     talk.play(
         """
         0 PSUBSCRIBE|__key*@*__:*
@@ -94,7 +94,7 @@ class CollectionEventsBesideRedisTest {
   }
 
   @Test
-  void shouldFailTheTransactionsOfWatchersExactlyWhereRedisDoes() {
+  void shouldAbortWatchedTransactionsExactlyWhenRedisDoes() {
     String[] changes = {
       "HSET|h|a|1",
       "HSETNX|h|a|2",

@@ -53,7 +53,7 @@ class CollectionsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5})
-  void shouldAnswerForSetsAsRedisDoesWhenMembersAreDrawn(long seed) {
+  void setCommandsIncludingRandomMemberCommandsShouldMatchRedis(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, CLIENTS)) {
       SetMix mix = new SetMix(both, new SplittableRandom(seed), CLIENTS, true);
       mix.run(COMMANDS);
@@ -85,7 +85,7 @@ class CollectionsBesideRedisTest {
         "SMOVE set other 1",
         "SPOP set 0"
       })
-  void aLoweredLimitShouldShowWhereItDoesInRedis(String command) {
+  void aLoweredEncodingLimitShouldTriggerTheSameConversionsAsInRedis(String command) {
     try (SideBySide both = new SideBySide("seed 1", 1, 1)) {
       for (int i = 1; i <= 5; i++) {
         both.same(0, "HSET", "hash", "f" + i, "1");
@@ -120,7 +120,7 @@ class CollectionsBesideRedisTest {
   }
 
   @Test
-  void shouldPropagateWhatSpopTook() {
+  void shouldPropagateSpopAsSremOrDel() {
     try (CommandRunner runner = new CommandRunner(1)) {
       runner.wire("SADD", "k", "1", "2", "3", "4", "5");
       runner.takeStream();
@@ -139,7 +139,7 @@ class CollectionsBesideRedisTest {
   }
 
   @Test
-  void shouldShowEachFieldAndMemberOnceToScansInSmallSteps() {
+  void hscanAndSscanWithASmallCountShouldReturnEachElementOnce() {
     try (CommandRunner runner = new CommandRunner(1)) {
       for (int i = 0; i < 3000; i++) {
         runner.wire("HSET", "hash", "f" + i, "v" + i);

@@ -71,7 +71,7 @@ class DeclarationsBesideRedisTest {
   }
 
   @Test
-  void shouldListWhatCommandInfoLists() {
+  void declarationsShouldMatchCommandInfo() {
     RespClient client = redis.client();
     for (Command command : declared()) {
       List<?> reply = list(client.call("COMMAND", "INFO", command.name()));
@@ -89,7 +89,7 @@ class DeclarationsBesideRedisTest {
   }
 
   @Test
-  void shouldSaySomethingOfEachCommand() {
+  void everyCommandShouldHaveASummaryAndComplexity() {
     for (Command command : declared()) {
       List<Command> some = new ArrayList<>(command.subcommands().values());
       some.add(command);

@@ -16,7 +16,7 @@ class FieldExchangeTest {
   }
 
   @Test
-  void hgetdelShouldAnswerTheValuesAndRemoveThem() {
+  void hgetdelShouldReturnTheValuesAndRemoveThem() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "HSET h a 1 b 2");
       runner.takeStream();
@@ -40,7 +40,7 @@ class FieldExchangeTest {
         "HPERSIST h FIELDS 1 a",
         "SORT names ALPHA GET *->a STORE out"
       })
-  void aWriteShouldDeleteAnExpiredLastFieldAndItsKeyFirstAsAReplicaDoes(String write) {
+  void aWriteShouldFirstDeleteAHashWhoseLastFieldHasExpired(String write) {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "RPUSH names h");
       wire(runner, "HSETEX h PX 9 FIELDS 1 a 1");
@@ -77,7 +77,7 @@ class FieldExchangeTest {
   }
 
   @Test
-  void hgetexShouldAnswerTheValuesAndChangeTheirExpiry() {
+  void hgetexShouldReturnTheValuesAndChangeTheirExpiry() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "HSET h a 1 b 2");
       runner.takeStream();
@@ -106,7 +106,7 @@ class FieldExchangeTest {
   }
 
   @Test
-  void hsetexShouldSetFieldsWithTheirExpiryWhereItsConditionIsMet() {
+  void hsetexShouldSetFieldsAndTtlsOnlyIfItsConditionIsMet() {
     try (CommandRunner runner = new CommandRunner(1)) {
       assertThat(wire(runner, "HSETEX h FXX FIELDS 1 a 1")).isEqualTo(":0\r\n");
       assertThat(wire(runner, "EXISTS h")).isEqualTo(":0\r\n");
@@ -132,7 +132,7 @@ class FieldExchangeTest {
   }
 
   @Test
-  void shouldRefuseInRedissWords() {
+  void shouldReturnTheSameErrorsAsRedis() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "SET s x");
       List<String> lines =

@@ -31,7 +31,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void shouldSetTellAndClearWhenFieldsExpire() {
+  void shouldSetReportAndClearFieldTtls() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "HSET h a 1 b 2 c 3");
       assertThat(numbers(wire(runner, "HEXPIRE h 10 FIELDS 3 a b x")))
@@ -63,7 +63,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void shouldRefuseInRedissWords() {
+  void shouldReturnTheSameErrorsAsRedis() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "HSET h a 1");
       wire(runner, "SET s x");
@@ -90,7 +90,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void shouldHideFieldsPastTheirExpiryAndDeleteThemWithoutBeingAsked() {
+  void shouldHideAndActivelyDeleteExpiredFields() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "HSET h a 1 b 2 c 3");
       wire(runner, "HPEXPIRE h 100 FIELDS 2 a b");
@@ -121,7 +121,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void shouldGoOnWhileManyFieldsHaveExpired() {
+  void activeExpiryShouldContinueWhileManyFieldsAreExpired() {
     try (CommandRunner runner = new CommandRunner(1)) {
       for (int i = 0; i < 2000; i++) {
         wire(runner, "HSET large f" + i + " v");
@@ -141,7 +141,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void shouldPropagateMomentsAndDeletionsOnly() {
+  void shouldPropagateOnlyAbsoluteTimesAndDeletions() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "HSET h a 1 b 2 c 3");
       runner.takeStream();
@@ -172,7 +172,7 @@ class FieldExpiryTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void shouldMakeTheSameHashesWhereTheStreamIsApplied(long seed) {
+  void aReplicaShouldEndUpWithTheSameHashes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     try (CommandRunner master = new CommandRunner(seed);
         CommandRunner replica = new CommandRunner(seed + 1)) {

@@ -19,7 +19,7 @@ class HyperLogLogBesideRedisTest {
 
   @ParameterizedTest
   @CsvSource({"1, 3000", "2, 300", "3, 40", "4, 0"})
-  void shouldReplyKeepAndPropagateAsRedisDoes(long seed, int sparseBytesMax) throws IOException {
+  void shouldReplyStoreAndPropagateAsRedisDoes(long seed, int sparseBytesMax) throws IOException {
     RealRedis redis =
         RealRedis.start(
             "--appendonly",
@@ -43,7 +43,7 @@ class HyperLogLogBesideRedisTest {
   }
 
   @Test
-  void shouldPassItsOwnTest() {
+  void shouldPassPfselftest() {
     try (CommandRunner runner = new CommandRunner(1)) {
       assertThat(runner.wire("PFSELFTEST")).isEqualTo("+OK\r\n");
     }

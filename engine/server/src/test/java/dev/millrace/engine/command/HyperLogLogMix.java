@@ -48,7 +48,7 @@ final class HyperLogLogMix {
         Object[] merge = many("PFMERGE");
         both.same(client, merge);
         if (merge.length > 1) {
-          look(client, merge[1]);
+          compareValue(client, merge[1]);
         }
       }
       case 9 ->
@@ -59,10 +59,10 @@ final class HyperLogLogMix {
               key);
       default -> other(client, key);
     }
-    look(client, key);
+    compareValue(client, key);
   }
 
-  private void look(int client, Object key) {
+  private void compareValue(int client, Object key) {
     both.same(client, "GET", key);
     both.same(client, "OBJECT", "ENCODING", key);
   }
@@ -89,7 +89,7 @@ final class HyperLogLogMix {
     switch (make.below(6)) {
       case 0, 1 -> both.same(client, "DEL", key);
       case 2 -> both.same(client, "SET", key, make.value());
-      case 3 -> damage(client, key);
+      case 3 -> setCorruptValue(client, key);
       case 4 -> both.same(client, "SETRANGE", key, make.below(30), noHalfRun(bytes(1)));
       default -> {
         // Copy Redis's raw value to a key on both servers, sometimes truncated.
@@ -107,7 +107,7 @@ final class HyperLogLogMix {
   }
 
   /** Sets a value with a valid or nearly valid header and random sparse runs. */
-  private void damage(int client, Object key) {
+  private void setCorruptValue(int client, Object key) {
     byte[] value = bytes(make.below(60));
     byte[] header = "HYLL\1\0\0\0\0\0\0\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
     System.arraycopy(header, 0, value, 0, Math.min(header.length, value.length));

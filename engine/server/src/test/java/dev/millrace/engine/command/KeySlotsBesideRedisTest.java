@@ -17,7 +17,7 @@ class KeySlotsBesideRedisTest {
   private static final int KEY_BYTES_MAX = 60;
 
   @Test
-  void shouldGiveEveryKeyTheSlotThatRedisGivesIt() throws Exception {
+  void shouldComputeTheSameSlotsAsRedis() throws Exception {
     SplittableRandom random = new SplittableRandom(5);
     String busPort = Integer.toString(ServerProcess.freePort());
     try (RealRedis redis = RealRedis.start("--cluster-enabled", "yes", "--cluster-port", busPort);

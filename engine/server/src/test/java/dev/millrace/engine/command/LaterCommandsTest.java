@@ -103,7 +103,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldPropagateTheResultOfALaterBitOrSetOperation() {
+  void shouldPropagateNewerBitopAndZsetOperationsAsTheirResults() {
     check(
         """
         MSET a o b A c C | +OK
@@ -124,7 +124,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldTakeTheOptionsOfFieldCommandsInAnyOrder() {
+  void shouldAcceptHashFieldOptionsInAnyOrder() {
     check(
         """
         HSETEX h FIELDS 1 f v PX 5 | :1 | MULTI; HSET h f v; HPEXPIREAT h 1700000000005 FIELDS 1 f; EXEC
@@ -153,7 +153,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldKeepSmallSetsAndListsAsListpacksWithinTheDirectives() {
+  void shouldEncodeSetsAndListsAsListpacksUpToTheConfiguredLimits() {
     runner.config().encodings.setMaxListpackEntries.value(2);
     runner.config().encodings.setMaxListpackValue.value(3);
     runner.config().encodings.listMaxListpackSize.value(2);
@@ -188,7 +188,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldAnnounceOverwrittenValues() {
+  void shouldPublishOverwrittenAndTypeChangedEvents() {
     List<String> events = new ArrayList<>();
     runner
         .call()
@@ -211,7 +211,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldRefuseLaterOptionsAndKeepOldFormatsAsRedis70() {
+  void shouldRejectNewerOptionsAndKeepOldFormatsInRedis70Mode() {
     try (CommandRunner old = new CommandRunner(RedisVersion.V7_0, 1)) {
       run(old, "ZADD z 0.1 m");
       run(old, "SADD s a");
@@ -242,7 +242,7 @@ class LaterCommandsTest {
     "1025, e8a4e950e276b9f0",
     "3000, 87c6060e24a61ff1"
   })
-  void shouldComputeTheDigestOfRedis(int length, String digest) {
+  void shouldComputeTheSameDigestAsRedis(int length, String digest) {
     StringBuilder value = new StringBuilder();
     for (int i = 0; i < length; i++) {
       value.append((char) ('a' + i * i % 26));
@@ -276,7 +276,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldWriteEveryScoreSoThatItReadsBack() {
+  void formattedScoresShouldRoundTrip() {
     SplittableRandom random = new SplittableRandom(44);
     for (int i = 0; i < 5_000; i++) {
       double score = Double.longBitsToDouble(random.nextLong(1, 0x7FF0_0000_0000_0000L));

@@ -57,7 +57,7 @@ class PausesTest {
   }
 
   @Test
-  void aPauseThatIsOverShouldBeEndedBeforeTheNextCommandRuns() {
+  void anExpiredPauseShouldBeLiftedBeforeTheNextCommandRuns() {
     List<Boolean> paused = new ArrayList<>();
     pauses.onPause(paused::add);
     pauses.pause(500, true, 0);
@@ -84,7 +84,7 @@ class PausesTest {
   }
 
   @Test
-  void theDiskShouldDelayWritesWithoutPausingTheServer() {
+  void diskBackpressureShouldDelayWritesWithoutPausingTheServer() {
     pauses.forDisk(Held.ALL_WRITES);
     assertThat(reason(PUBLISH, 0)).isEqualTo(Reason.DISK);
     assertThat(pauses.isPaused(0)).isFalse();

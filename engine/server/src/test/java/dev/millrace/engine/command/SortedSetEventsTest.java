@@ -27,7 +27,7 @@ class SortedSetEventsTest {
   }
 
   @Test
-  void shouldTellOfMembersWhatRedisTells() {
+  void memberCommandsShouldPublishTheSameEventsAsRedis() {
     talk.play(
         """
         0 PSUBSCRIBE|__key*@*__:*
@@ -59,7 +59,7 @@ class SortedSetEventsTest {
   }
 
   @Test
-  void shouldTellOfRangesAndPopsWhatRedisTells() {
+  void rangeRemovalsAndPopsShouldPublishTheSameEventsAsRedis() {
     talk.play(
         """
         0 PSUBSCRIBE|__key*@*__:*
@@ -85,7 +85,7 @@ class SortedSetEventsTest {
   }
 
   @Test
-  void shouldTellOfStoredResultsWhatRedisTells() {
+  void storeCommandsShouldPublishTheSameEventsAsRedis() {
     talk.play(
         """
         0 PSUBSCRIBE|__key*@*__:*
@@ -120,7 +120,7 @@ class SortedSetEventsTest {
   }
 
   @Test
-  void shouldFailTransactionsThatWatchWhatChanged() {
+  void shouldAbortTransactionsWhenAWatchedKeyChanges() {
     talk.play(
         """
         0 ZADD|z|1|a|2|b|3|c

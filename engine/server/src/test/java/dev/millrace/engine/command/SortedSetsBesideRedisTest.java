@@ -74,7 +74,7 @@ class SortedSetsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void placesOfOneDistanceShouldComeInTheSameOrder(long seed) {
+  void equidistantGeoResultsShouldBeOrderedAsInRedis(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, 1)) {
       SplittableRandom random = new SplittableRandom(seed);
       for (int size = 1; size < 120; size++) {
@@ -95,7 +95,7 @@ class SortedSetsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void shouldFindPlacesAsRedisDoes(long seed) {
+  void geoCommandsShouldMatchRedis(long seed) {
     try (SideBySide both = new SideBySide("geo, seed " + seed, seed, CLIENTS)) {
       SplittableRandom random = new SplittableRandom(seed);
       GeoMix mix = new GeoMix(both, new RandomCommands(random, "town"));

@@ -110,7 +110,7 @@ class StreamBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldMakeTheSameDatasetWhereTheStreamIsApplied(long seed) {
+  void aReplicaShouldEndUpWithTheSameDataset(long seed) {
     RandomGenerator random = new SplittableRandom(seed);
     RandomCommands make = new RandomCommands(random, "a", "b", "c", "d", "counter");
     try (CommandRunner master = new CommandRunner(seed);
@@ -179,7 +179,7 @@ class StreamBesideRedisTest {
   }
 
   @Test
-  void shouldPropagateNothingForWhatChangesNothing() {
+  void shouldNotPropagateNoOps() {
     try (CommandRunner runner = new CommandRunner(1)) {
       runner.wire("SET", "k", "v");
       runner.takeStream();
@@ -201,7 +201,7 @@ class StreamBesideRedisTest {
   }
 
   @Test
-  void shouldPropagateMomentsInsteadOfTimesToLive() {
+  void shouldPropagateAbsoluteExpiryTimes() {
     try (CommandRunner runner = new CommandRunner(1)) {
       long at = CommandRunner.START_MILLIS + 10_000;
       runner.wire("SET", "k", "v", "EX", "10");
@@ -226,7 +226,7 @@ class StreamBesideRedisTest {
   }
 
   @Test
-  void shouldPropagateWhatBecameOfTheKey() {
+  void shouldPropagateCommandsAsTheirEffects() {
     try (CommandRunner runner = new CommandRunner(1)) {
       runner.wire("MSET", "a", "1", "b", "2", "c", "3");
       runner.wire("GETDEL", "a");
@@ -250,7 +250,7 @@ class StreamBesideRedisTest {
   }
 
   @Test
-  void shouldPropagateADeletionBeforeTheCommandThatMetTheExpiredKey() {
+  void shouldPropagateDelBeforeACommandThatAccessesAnExpiredKey() {
     try (CommandRunner runner = new CommandRunner(1)) {
       runner.wire("SET", "k", "5", "PX", "100");
       runner.advanceMillis(101);

@@ -18,13 +18,13 @@ class ArgumentBytesTest {
   }
 
   @Test
-  void shouldTakeAPasswordAsItWasTypedWhateverTheLocaleMadeOfIt() {
+  void shouldPreserveArgumentBytesRegardlessOfLocale() {
     assertThat(ArgumentBytes.from(bytesOf("java\0-cp\0x\0Main\0" + TYPED), MANGLED))
         .containsExactly("--requirepass", bytesOf("p\u00e4ss"), "--save", "");
   }
 
   @Test
-  void shouldKeepToWhatMainGotWhereTheKernelTellsOfOtherWords() {
+  void shouldFallBackToMainArgumentsIfProcCmdlineDoesNotMatch() {
     for (String other : List.of("", "short\0", "java\0--port\0p\u00e4ss\0--save\0\0")) {
       assertThat(ArgumentBytes.from(bytesOf(other), MANGLED))
           .isEqualTo(ArgumentBytes.encoded(MANGLED));

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class ConfigAgainstRedisTest {
   private static final Path STOCK = Path.of("/etc/redis/redis.conf");
-  private static final Set<String> OURS =
+  private static final Set<String> NOT_IN_REDIS_70 =
       Set.of(
           "aof-segment-size",
           "skip-unsupported-types",
@@ -133,7 +133,7 @@ class ConfigAgainstRedisTest {
       }
       assertThat(config.persistence.appendonly.text()).isEqualTo("yes");
       assertThat(config.replication.replDisklessLoad.text()).isEqualTo("swapdb");
-      ours.keySet().removeAll(OURS);
+      ours.keySet().removeAll(NOT_IN_REDIS_70);
       assertThat(ours).isEqualTo(expected);
     }
   }
@@ -204,7 +204,7 @@ class ConfigAgainstRedisTest {
               "client-query-buffer-limit");
       for (Directive directive : config.all()) {
         String name = directive.name();
-        if (OURS.contains(name) || skipped.contains(name) || name.startsWith("tls-")) {
+        if (NOT_IN_REDIS_70.contains(name) || skipped.contains(name) || name.startsWith("tls-")) {
           continue;
         }
         for (String value : values) {

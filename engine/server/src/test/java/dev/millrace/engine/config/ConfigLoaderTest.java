@@ -25,7 +25,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldReadTheFileThenTheInputThenTheOptions() throws Exception {
+  void shouldApplyTheFileThenStdinThenCommandLineOptions() throws Exception {
     Path file = Files.writeString(directory.resolve("r.conf"), "port 1\ntimeout 1\nhz 1\n");
 
     load("timeout 2\nhz 2\n", file.toString(), "--hz", "3", "-");
@@ -37,7 +37,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldTakeTheWordAfterAnOptionAsItsValueWhateverItBeginsWith() throws Exception {
+  void shouldAcceptAnOptionValueThatStartsWithDashes() throws Exception {
     load("", "--requirepass", "--secret", "--save", "60", "1", "--appendonly", "no", "--save");
 
     assertThat(config.server.requirepass.value()).isEqualTo("--secret");
@@ -46,7 +46,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldAddUpSaveLinesAndDropTheDefaultOnes() throws Exception {
+  void saveLinesShouldAccumulateAndReplaceTheDefaults() throws Exception {
     load("save 900 1\nsave 300 10 60 5\n", "-");
 
     assertThat(config.persistence.save.value())
@@ -69,7 +69,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldIncludeFilesOfFoldersWhoseNamesFitAPattern() throws Exception {
+  void shouldExpandGlobsInIncludedDirectoryNames() throws Exception {
     for (String folder : List.of("b.d", "a.d", ".old.d", "c")) {
       Files.createDirectory(directory.resolve(folder));
       Files.writeString(directory.resolve(folder).resolve("r.conf"), "dbfilename " + folder + "\n");
@@ -84,7 +84,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldReadAFileHoweverAnEditorSavedIt() throws Exception {
+  void shouldAcceptByteOrderMarksUtf16AndAnyLineEnding() throws Exception {
     String text = "port 7\r\n\tdbfilename\t\"p\u00e4.rdb\"  \r\nhz 5";
     List<byte[]> saved =
         List.of(
@@ -109,14 +109,14 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldSayWhatIsWrongWithALineWhereTheEyeDoesNotSeeIt() {
+  void shouldNameInvisibleCharactersInErrors() {
     assertThatThrownBy(() -> load("port\u00c2\u00a07\n", "-"))
         .hasMessageContaining("no-break space");
     assertThatThrownBy(() -> load("port 7\0 \n", "-")).hasMessageContaining("NUL byte");
   }
 
   @Test
-  void shouldNameTheIncludedFileThatCannotBeUsed() throws Exception {
+  void shouldNameTheIncludedFileThatHasTheError() throws Exception {
     Path file = Files.writeString(directory.resolve("a.conf"), "hz 1\nfoo 2\n");
 
     assertThatThrownBy(() -> load("port 1\ninclude " + file + "\n", "-"))
@@ -124,7 +124,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldNotIncludeItselfForEver() throws Exception {
+  void shouldRejectRecursiveIncludes() throws Exception {
     Path file = directory.resolve("self.conf");
     Files.writeString(file, "include " + file + "\n");
 
@@ -132,7 +132,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldSayThatAFileIsMissing() {
+  void shouldReportAMissingFile() {
     assertThatThrownBy(() -> load("", "/nonexistent/x.conf"))
         .hasMessage(
             "Fatal error, can't open config file '/nonexistent/x.conf': No such file or"
@@ -140,7 +140,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldRefuseWhatItCannotKeepToRatherThanIgnoreIt() {
+  void shouldRejectUnsupportedOrMalformedDirectives() {
     assertThatThrownBy(() -> load("\nloadmodule /x.so\n", "-"))
         .hasMessage(
             """
@@ -158,7 +158,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldLeaveItToTheClusterWhomANodeFollows() throws Exception {
+  void shouldRejectReplicaofInClusterMode() throws Exception {
     load("cluster-enabled yes\n", "-");
     assertThat(config.mode()).isEqualTo(Mode.CLUSTER);
 
@@ -167,7 +167,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldKeepLinesThatBelongToOtherParts() throws Exception {
+  void shouldCollectRenameCommandAndUserLines() throws Exception {
     load("rename-command FLUSHALL \"\"\nuser a on\n", "-");
 
     assertThat(config.renameLines()).containsExactly(List.of("rename-command", "FLUSHALL", ""));
@@ -175,7 +175,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldResolveARelativeDirectoryAgainstTheOneBefore() throws Exception {
+  void shouldResolveARelativeDirAgainstThePreviousDir() throws Exception {
     Files.createDirectory(directory.resolve("d\u00e9"));
 
     load("dir " + directory + "\ndir \"d\\xc3\\xa9\"\n", "-");
@@ -184,7 +184,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldTellVersionAndHelpFromARun() throws Exception {
+  void shouldRecognizeVersionAndHelpOptions() throws Exception {
     assertThat(ServerArguments.parse(List.of("-v")).action())
         .isEqualTo(ServerArguments.Action.VERSION);
     assertThat(ServerArguments.parse(List.of("--help")).action())
@@ -195,7 +195,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void shouldTellASentinelFromAServer() throws Exception {
+  void shouldRecognizeTheSentinelOption() throws Exception {
     assertThat(ServerArguments.parse(List.of("x.conf")).mode()).isEqualTo(Mode.STANDALONE);
     ServerArguments sentinel =
         ServerArguments.parse(List.of("x.conf", "--sentinel", "--port", "7"));

@@ -17,7 +17,7 @@ class ConfigTest {
   }
 
   @Test
-  void shouldHoldWhatIsSetInFieldsOfItsOwnType() throws Exception {
+  void shouldParseValuesIntoTypedFields() throws Exception {
     set("maxmemory", "100mb", "maxmemory-policy", "Allkeys-LRU", "activedefrag", "YES");
 
     assertThat(config.memory.maxmemory.value()).isEqualTo(100L * 1024 * 1024);
@@ -54,7 +54,7 @@ class ConfigTest {
   }
 
   @Test
-  void shouldPutEverythingBackWhenAValueCannotBePutIntoEffect() {
+  void shouldRollBackAllValuesWhenOneCannotBeApplied() {
     List<Long> seen = new ArrayList<>();
     config.network.timeout.onChange(() -> seen.add(config.network.timeout.value()));
     config.network.port.onChange(() -> {
@@ -95,7 +95,7 @@ class ConfigTest {
   }
 
   @Test
-  void shouldRestoreTheOldestValueOfADirectiveSetByBothItsNames() {
+  void shouldRollBackADirectiveSetByBothNameAndAlias() {
     assertThatThrownBy(
             () -> set("replica-priority", "1", "slave-priority", "2", "replica-priority", "3"))
         .hasMessageEndingWith("duplicate parameter");
@@ -148,7 +148,7 @@ class ConfigTest {
   }
 
   @Test
-  void shouldReadAndWriteAmountsOfMemory() {
+  void shouldParseAndFormatMemorySizes() {
     assertThat(MemoryText.parse("1k")).isEqualTo(1000);
     assertThat(MemoryText.parse("1KB")).isEqualTo(1024);
     assertThat(MemoryText.parse("3gb")).isEqualTo(3L << 30);
@@ -162,7 +162,7 @@ class ConfigTest {
   }
 
   @Test
-  void shouldTakeAPercentageOfMemory() throws Exception {
+  void shouldAcceptAPercentageOfMemory() throws Exception {
     set("maxmemory-clients", "5%");
 
     assertThat(config.network.maxmemoryClients.bytesOf(1000)).isEqualTo(50);

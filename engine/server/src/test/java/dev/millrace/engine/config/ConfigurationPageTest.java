@@ -40,7 +40,7 @@ class ConfigurationPageTest {
   }
 
   @Test
-  void shouldTellDefaultsAndWhatIsReadAtTheStartOnly() throws Exception {
+  void shouldDocumentDefaultsAndImmutableDirectives() throws Exception {
     TreeMap<String, Row> rows = rows();
     for (Directive directive : new Config().all()) {
       Row row = rows.get(directive.name());

@@ -27,14 +27,14 @@ class LinesDirectiveTest {
   }
 
   @Test
-  void shouldGiveItsPartAllLinesAtOnce() throws Exception {
+  void shouldPassAllLinesToThePluginInOneCall() throws Exception {
     load("sentinel quorum a 2\nport 7\nSENTINEL Monitor a \"1 2\"\n");
 
     assertThat(read).containsExactly(List.of("quorum", "a", "2"), List.of("Monitor", "a", "1 2"));
   }
 
   @Test
-  void shouldNameTheLineThatItsPartRefuses() {
+  void shouldReportTheLineThatThePluginRejects() {
     refused = 1;
 
     assertThatThrownBy(() -> load("# mine\nsentinel monitor a\n\nsentinel quorum b\n"))
@@ -49,7 +49,7 @@ class LinesDirectiveTest {
   }
 
   @Test
-  void shouldWriteEachLineWhereOneAboutTheSameStood() throws Exception {
+  void rewriteShouldReplaceMatchingLinesInPlace() throws Exception {
     String file =
         """
         # the master

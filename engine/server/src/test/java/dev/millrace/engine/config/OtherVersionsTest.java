@@ -15,7 +15,7 @@ class OtherVersionsTest {
   private final ConfigLoader loader = new ConfigLoader(config, "Millrace");
 
   @Test
-  void shouldStartOnWhatLaterStockFilesHoldAndSayWhatHasNoEffect() throws Exception {
+  void shouldAcceptNewerDirectivesAndReportTheIgnoredOnes() throws Exception {
     loader.load(
         """
         locale-collate ""
@@ -36,7 +36,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldPassOverWhatRedisPassesOver() throws Exception {
+  void shouldIgnoreDeprecatedDirectivesAsRedisDoes() throws Exception {
     loader.load("lua-replicate-commands yes\nlist-max-ziplist-entries 5\n");
 
     assertThat(config.remarks()).isEmpty();
@@ -45,7 +45,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldSayWhatThereIsInsteadOfTimestampsInTheLog() throws Exception {
+  void shouldSuggestAnAlternativeToAofTimestampEnabled() throws Exception {
     loader.load("aof-timestamp-enabled no\n");
     assertThat(config.remarks()).isEmpty();
 
@@ -57,7 +57,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldTakeTheNearestValueItHasAndSaySo() throws Exception {
+  void shouldSubstituteTheClosestSupportedValueAndReportIt() throws Exception {
     loader.load("repl-diskless-load flushdb\nmaxmemory-policy allkeys-lrm\nprimaryauth secret\n");
 
     assertThat(config.replication.replDisklessLoad.text()).isEqualTo("disabled");
@@ -68,7 +68,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldRefuseWhatWouldBeMissedWithoutAWord() throws Exception {
+  void shouldRejectDirectivesThatAreUnsafeToIgnore() throws Exception {
     loader.load("tls-auth-clients-user off\npreload-file \"\"\n");
 
     assertThatThrownBy(() -> loader.load("tls-auth-clients-user CN\n"))
@@ -76,7 +76,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void rewritingShouldNotAddWhatVotersImply(@TempDir Path directory) throws Exception {
+  void rewriteShouldNotAddSettingsImpliedByConsensusVoters(@TempDir Path directory) throws Exception {
     Path file = Files.writeString(directory.resolve("r.conf"), "consensus-voters 127.0.0.1:1\n");
     loader.load(Files.readString(file));
     assertThat(config.consensus.lead(config.replication, config.persistence, config.cluster))
@@ -88,7 +88,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void rewritingShouldKeepSuchLinesAndHaveEachDirectiveOnce(@TempDir Path directory)
+  void rewriteShouldKeepIgnoredDirectivesAndReplaceAliases(@TempDir Path directory)
       throws Exception {
     Path file =
         Files.writeString(directory.resolve("r.conf"), "locale-collate \"\"\nprimaryauth old\n");

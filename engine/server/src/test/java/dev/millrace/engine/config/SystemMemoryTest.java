@@ -27,7 +27,7 @@ class SystemMemoryTest {
   }
 
   @Test
-  void shouldBeTheMachinesWhereNoGroupEndsBefore() throws IOException {
+  void shouldUseHostMemoryWithoutACgroupLimit() throws IOException {
     assertThat(memory.bytes()).isEqualTo(8L << 30);
     file("sys/fs/cgroup/memory.max", "max\n");
     assertThat(memory.bytes()).isEqualTo(8L << 30);
@@ -36,7 +36,7 @@ class SystemMemoryTest {
   }
 
   @Test
-  void shouldBeWhatAContainerMayHave() throws IOException {
+  void shouldUseAContainersCgroupLimit() throws IOException {
     file("sys/fs/cgroup/memory.max", "536870912\n");
     file("sys/fs/cgroup/memory.current", "100000000\n");
     assertThat(memory.bytes()).isEqualTo(512L << 20);
@@ -52,14 +52,14 @@ class SystemMemoryTest {
   }
 
   @Test
-  void shouldBeWhatAServiceMayHave() throws IOException {
+  void shouldUseASystemdServicesCgroupLimit() throws IOException {
     file("proc/self/cgroup", "0::/system.slice/millrace.service\n");
     file("sys/fs/cgroup/system.slice/millrace.service/memory.max", "1073741824\n");
     assertThat(memory.groupBytes()).isEqualTo(1L << 30);
   }
 
   @Test
-  void shouldBeToldByTheFirstVersionOfGroupsToo() throws IOException {
+  void shouldReadCgroupV1Limits() throws IOException {
     file("sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456\n");
     assertThat(memory.bytes()).isEqualTo(256L << 20);
     file("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
@@ -67,7 +67,7 @@ class SystemMemoryTest {
   }
 
   @Test
-  void shouldLetMaxmemoryBeAPartOfIt() throws ConfigException {
+  void shouldAcceptMaxmemoryAsAPercentageOfSystemMemory() throws ConfigException {
     Config config = new Config();
     long all = SystemMemory.HERE.bytes();
     config.set(List.of("maxmemory", "50%"), true);

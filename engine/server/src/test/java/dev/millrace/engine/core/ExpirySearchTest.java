@@ -37,46 +37,46 @@ class ExpirySearchTest {
   }
 
   @Test
-  void shouldDeleteWhatHasExpired() {
-    assertThatAllGo();
+  void shouldDeleteExpiredKeys() {
+    assertAllKeysDeleted();
   }
 
   @Test
-  void shouldLeaveThemWhileItIsSwitchedOff() {
+  void shouldNotExpireKeysWhileDisabled() {
     search.wanted(false);
-    assertThatAllStay();
+    assertNoKeyDeleted();
     search.wanted(true);
-    assertThatAllGo();
+    assertAllKeysDeleted();
   }
 
   @Test
-  void shouldLeaveThemWhileClientsArePaused() {
+  void shouldNotExpireKeysWhileClientsArePaused() {
     fixture.clients.pauses().pause(nowMillis + 1, true, nowMillis);
-    assertThatAllStay();
+    assertNoKeyDeleted();
     fixture.clients.pauses().unpause();
-    assertThatAllGo();
+    assertAllKeysDeleted();
   }
 
   @Test
-  void l7_theyStayWhileTheStreamHasNoRoomForTheirDeletion() {
+  void l7_shouldNotExpireKeysWhileTheReplicationStreamIsFull() {
     streamHasRoom = false;
-    assertThatAllStay();
+    assertNoKeyDeleted();
     streamHasRoom = true;
-    assertThatAllGo();
+    assertAllKeysDeleted();
   }
 
   @Test
-  void l4_deletionsShouldBeInTheStreamBeforeOtherWorkOfTheSameTickCutsASnapshot() {
+  void l4_deletionsShouldBePropagatedBeforeASnapshotCanStartInTheSameTick() {
     search.tick(nowMillis);
     assertThat(keysAtPropagation).isZero();
   }
 
-  private void assertThatAllGo() {
+  private void assertAllKeysDeleted() {
     search.tick(nowMillis);
     assertThat(fixture.keys().size()).isZero();
   }
 
-  private void assertThatAllStay() {
+  private void assertNoKeyDeleted() {
     search.tick(nowMillis);
     assertThat(search.run(nowMillis)).isFalse();
     assertThat(fixture.keys().size()).isEqualTo(KEYS);

@@ -36,7 +36,7 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void l5_aReplicaShouldNotBePromotedWhileItLoadsInPlaceNorAfterTheLoadHasCostItsDataset() {
+  void l5_aReplicaShouldNotBePromotedDuringAnInPlaceLoadOrAfterItFails() {
     loading.begin(Loading.Kind.ASYNC, 1, 0);
     assertThat(allowed()).as("beside an intact dataset").isEqualTo("serve save promote");
     loading.begin(Loading.Kind.BLOCKING, 1, 0);
@@ -47,7 +47,7 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void aCacheWithoutItsOlderKeysMayBePromotedAndIsSavedOnceItsBaseIsWritten() {
+  void aReplicaThatSkippedFullSyncMayBePromotedButThenNeedsANewBase() {
     condition.replaced(Origin.NO_KEYS);
     assertThat(allowed()).isEqualTo("serve save promote");
     assertThat(condition.matchesHistory()).isFalse();

@@ -41,7 +41,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldFollowADelayThatIsChangedMeanwhile() {
+  void shouldApplyAChangedDelayImmediately() {
     config.replication.replApplyDelay.value(5);
     assertThat(due(10_000)).isEqualTo(500);
     config.replication.replApplyDelay.value(0);
@@ -49,7 +49,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldBeDueAtOnceWhileItCatchesUpAndAtItsTimeAgainAfterwards() {
+  void catchUpShouldSuspendTheDelayUntilResume() {
     schedule.catchUp();
     assertThat(due(10_000)).isEqualTo(END);
     schedule.resume();
@@ -57,7 +57,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldEndAtTheOffsetItWasTold() {
+  void shouldStopAtTheUntilOffset() {
     schedule.until(250);
     assertThat(due(61_000)).isEqualTo(100);
     assertThat(schedule.isHeld(100, END, START + 61_000)).isFalse();
@@ -71,7 +71,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldEndWithWhatHadComeByTheTimeItWasTold() {
+  void shouldStopAtTheLastOffsetReceivedBeforeTheUntilTime() {
     assertThat(schedule.untilTime(START + 3_500, 0, ALL_HERE)).isTrue();
     schedule.catchUp();
     assertThat(due(10_000)).isEqualTo(300);
@@ -80,14 +80,14 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldRefuseATimeAfterWhichSomethingAppliedCame() {
+  void shouldRejectAnUntilTimeOlderThanTheAppliedData() {
     assertThat(schedule.untilTime(START + 3_500, 400, ALL_HERE)).isFalse();
     schedule.catchUp();
     assertThat(due(10_000)).as("as if nothing had been said").isEqualTo(END);
   }
 
   @Test
-  void shouldNotBeHeldBeforeTheTimeItWasToldHasCome() {
+  void shouldNotBeHeldWhileTheUntilTimeIsInTheFuture() {
     assertThat(schedule.untilTime(ALL_HERE + 1, 0, ALL_HERE)).isTrue();
     assertThat(schedule.isHeld(END, END, ALL_HERE)).isFalse();
     assertThat(schedule.isHeld(END, END, ALL_HERE + 1)).isTrue();

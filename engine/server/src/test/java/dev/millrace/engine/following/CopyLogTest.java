@@ -14,7 +14,7 @@ class CopyLogTest {
   @TempDir Path directory;
 
   @Test
-  void shouldKeepADatasetInANamelessFileWhereThereIsNoLog() throws Exception {
+  void shouldStoreTheRdbInAnUnlinkedFileWhenThereIsNoAof() throws Exception {
     byte[] dataset = new byte[700_000];
     new SplittableRandom(20261219).nextBytes(dataset);
     try (CopyLog log = new CopyLog(null, 5, () -> directory)) {

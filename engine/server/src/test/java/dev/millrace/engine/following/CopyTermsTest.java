@@ -20,7 +20,7 @@ class CopyTermsTest {
   }
 
   @Test
-  void shouldBeLoadedBesideOursAsConfigured() {
+  void shouldFollowTheReplDisklessLoadSetting() {
     assertThat(beside(DisklessLoad.DISABLED, 0, 1)).isFalse();
     assertThat(beside(DisklessLoad.ON_EMPTY_DB, 0, 1)).isTrue();
     assertThat(beside(DisklessLoad.ON_EMPTY_DB, 1, 1)).isFalse();
@@ -28,7 +28,7 @@ class CopyTermsTest {
   }
 
   @Test
-  void shouldTakeThePlaceOfOursWhereMemoryHasNoRoomForTwo() {
+  void shouldLoadInPlaceWhenTwoDatasetsDoNotFitInMemory() {
     long rdbBytes = 100L << 20;
     available = 3 * rdbBytes + SecondDatasetRoom.RESERVE_BYTES;
     assertThat(beside(DisklessLoad.SWAPDB, 1, rdbBytes)).isTrue();
@@ -39,7 +39,7 @@ class CopyTermsTest {
   }
 
   @Test
-  void shouldTakeThePlaceOfOursOnceMemoryHasNotSufficedUntilOneWasTakenOver() {
+  void shouldLoadInPlaceAfterRunningOutOfMemoryUntilASyncSucceeds() {
     room.lacked();
     assertThat(beside(DisklessLoad.SWAPDB, 1, 1)).isFalse();
     assertThat(beside(DisklessLoad.SWAPDB, 0, 1)).as("there is no other").isTrue();
@@ -48,7 +48,7 @@ class CopyTermsTest {
   }
 
   @Test
-  void shouldBeGivenUpWhenMemoryRunsShortMeanwhile() {
+  void shouldAbortTheLoadWhenFreeMemoryFallsToTheReserve() {
     available = SecondDatasetRoom.RESERVE_BYTES + 1;
     assertThat(room.isLeft()).isTrue();
     available--;

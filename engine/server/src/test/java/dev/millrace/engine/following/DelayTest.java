@@ -42,7 +42,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldJournalAtOnceAndApplyEachCommandWhenItsTimeHasCome() throws IOException {
+  void shouldJournalImmediatelyAndApplyEachCommandAfterTheDelay() throws IOException {
     delay.adapt(true);
     parts.journal("NOTE first", "NOTE second");
     long journaled = parts.stream.offset();
@@ -60,7 +60,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldNotApplyATransactionOfWhichOnlyAPartIsToBeApplied() throws IOException {
+  void shouldNotApplyATransactionThatSpansTheUntilOffset() throws IOException {
     delay.adapt(true);
     parts.journal("NOTE before");
     long before = parts.stream.offset();
@@ -77,7 +77,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldBeNoMastersDatasetBeforeItIsWhereItWasToldToEnd() throws IOException {
+  void shouldRefusePromotionBeforeReachingTheUntilOffset() throws IOException {
     delay.requireEndReached();
     delay.adapt(true);
     parts.journal("NOTE wanted");
@@ -94,7 +94,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldBeginWhereTheDatasetIsWhatTheStreamStandsForAndEndWhenAllIsApplied()
+  void shouldStartOnlyOnAConsistentDatasetAndStopOnlyWhenAllIsApplied()
       throws IOException {
     assertThat(delay.isOutdated(false)).isFalse();
     delay.adapt(false);
@@ -114,7 +114,7 @@ class DelayTest {
   }
 
   @Test
-  void anEndThatLiesBehindTheDatasetShouldBeForgotten() throws IOException {
+  void anUntilOffsetBelowTheAppliedOffsetShouldBeCleared() throws IOException {
     byte[] first = FollowerParts.bytes("NOTE first");
     parts.applier.apply(first, 0, first.length);
     parts.config.replication.replApplyUntil.value(1);
@@ -126,7 +126,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldStandStillWhereTheLogHoldsNoCommand() throws IOException {
+  void shouldStopApplyingAtACorruptCommandInTheAof() throws IOException {
     delay.adapt(true);
     byte[] sent = FollowerParts.bytes("NOTE lost");
     delay.journal(sent, sent.length);

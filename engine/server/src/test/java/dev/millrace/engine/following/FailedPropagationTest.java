@@ -14,7 +14,7 @@ class FailedPropagationTest {
   private final FailedPropagation failed = new FailedPropagation(settings, () -> ended++);
 
   @Test
-  void shouldEndTheServerOnlyWhereThatIsWantedAndNobodyElseWrites() {
+  void shouldExitOnlyIfPanicIsConfiguredAndTheReplicaIsReadOnly() {
     failed.run();
     assertThat(ended).as("by default").isZero();
     settings.propagationErrorBehavior.value(PropagationErrorBehavior.PANIC);

@@ -63,7 +63,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void logAndStreamShouldGoOnWhereTheMastersDatasetStands() throws IOException {
+  void aofAndStreamShouldContinueFromTheMastersOffset() throws IOException {
     SegmentedLog log = openLog();
     hear("before");
     CompletableFuture<Void> copy = receive();
@@ -80,7 +80,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void theLogShouldStayWhileOthersAreAtWorkOnIt() throws IOException {
+  void theAofShouldNotBeReplacedWhileInUse() throws IOException {
     SegmentedLog log = openLog();
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
@@ -96,7 +96,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void theLogShouldGoOnAsItWasWhenTheLinkIsGivenUpBeforeItChanges() throws IOException {
+  void theAofShouldKeepRunningIfTheLinkClosesBeforeTheSwitch() throws IOException {
     SegmentedLog log = openLog();
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
@@ -113,7 +113,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void aLogThatWasStartedMeanwhileShouldGoOn() throws IOException {
+  void anAofStartedDuringTheSyncShouldKeepRunning() throws IOException {
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
     roundsUntil(() -> looks > 2);
@@ -128,7 +128,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void l5_aLinkThatIsGivenUpWhileTheLogChangesShouldLeaveDatasetAndHistoryAsTheyWere()
+  void l5_closingTheLinkDuringTheAofSwitchShouldKeepDatasetAndHistory()
       throws IOException {
     SegmentedLog log = openLog();
     hear("before");
@@ -150,7 +150,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void theStreamShouldGoOnThereWhereThereIsNoLog() throws IOException {
+  void theStreamShouldContinueFromTheMastersOffsetWithoutAnAof() throws IOException {
     CompletableFuture<Void> copy = receive();
     finish(copy);
     assertThat(copy).isCompleted();

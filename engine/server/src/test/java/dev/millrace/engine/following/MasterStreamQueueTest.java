@@ -44,7 +44,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void shouldApplyAFewChunksARoundInTheirOrder() {
+  void shouldApplyALimitedNumberOfChunksPerRoundInOrder() {
     List<String> words = IntStream.range(0, 7).mapToObj(i -> "word" + i).toList();
     words.forEach(word -> receive("NOTE " + word));
     long waiting = queue.waitingBytes();
@@ -58,7 +58,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void shouldFindTheCommandsWhereverTheirBytesWereCut() {
+  void shouldDecodeCommandsSplitAcrossChunks() {
     long seed = 20261219;
     SplittableRandom random = new SplittableRandom(seed);
     byte[] sent = FollowerParts.bytes("NOTE first", "MULTI", "NOTE a", "NOTE b", "EXEC", "NOTE z");
@@ -73,7 +73,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void shouldDropWhatFollowsSomethingThatIsNoCommandUntilAnotherConnectionBegins() {
+  void shouldDropInputAfterAnUnknownCommandUntilReconnect() {
     receive("NOTE good", "NONESUCH x", "NOTE same-chunk");
     receive("NOTE next-chunk");
     queue.applyAll();
@@ -87,7 +87,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void shouldForgetHalfACommandWhenAnotherConnectionBegins() {
+  void shouldDiscardAPartialCommandOnReconnect() {
     byte[] sent = FollowerParts.bytes("NOTE whole");
     receive(link, Arrays.copyOf(sent, sent.length - 3));
     queue.applyAll();
@@ -99,7 +99,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void shouldDropWhatALinkBringsThatIsNotFollowedAnyMore() {
+  void shouldDropInputFromAStaleLink() {
     receive("NOTE former");
     parts.link.set(FollowerParts.newLink());
     queue.applyAll();
@@ -134,7 +134,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void shouldOnlyJournalWhileThereIsADelay() {
+  void aDelayedReplicaShouldJournalWithoutApplying() {
     parts.config.persistence.appendonly.value(true);
     parts.config.replication.replApplyDelay.value(60);
     parts.position.adaptDelay();

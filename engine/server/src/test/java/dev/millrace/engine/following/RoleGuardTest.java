@@ -49,7 +49,7 @@ class RoleGuardTest {
   }
 
   @Test
-  void shouldRefuseToReadOldDataWhereThatIsForbidden() {
+  void shouldRejectReadsWhenServeStaleDataIsOffAndTheLinkIsDown() {
     config.replication.replicaServeStaleData.value(false);
     assertThat(answer(GET)).as("a master's").isEmpty();
     link.set(FollowerParts.newLink());
@@ -58,7 +58,7 @@ class RoleGuardTest {
   }
 
   @Test
-  void shouldRefuseNearlyAllWhileADatasetIsLoadedInThePlaceOfOurs() {
+  void shouldRejectMostCommandsDuringABlockingLoad() {
     loading.begin(Loading.Kind.BLOCKING, 1, 0);
     assertThat(answer(GET)).isEqualTo("LOADING");
     assertThat(answer(INFO)).isEmpty();

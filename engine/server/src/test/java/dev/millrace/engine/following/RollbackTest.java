@@ -40,7 +40,7 @@ class RollbackTest extends TakeoverFixture {
   private final RollbackProgress progress = new RollbackProgress(Environment.SYSTEM);
 
   /** The arguments of the NOTE commands that were replayed into the rebuilt dataset. */
-  private final List<String> remade = new CopyOnWriteArrayList<>();
+  private final List<String> replayed = new CopyOnWriteArrayList<>();
 
   private long availableBytes = Long.MAX_VALUE;
   private Rejoin rejoin;
@@ -50,7 +50,7 @@ class RollbackTest extends TakeoverFixture {
     @Override
     public List<CommandGroup> commandsOn(SharedParts another) {
       return List.of(table ->
-          table.add(Command.named("note").arity(2).handledBy(call -> remade.add(call.text(1)))));
+          table.add(Command.named("note").arity(2).handledBy(call -> replayed.add(call.text(1)))));
     }
   }
 
@@ -117,7 +117,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void l5_logStreamAndDatasetShouldStandWhereTheStreamsPart() throws IOException {
+  void l5_aofStreamAndDatasetShouldRollBackToTheDivergencePoint() throws IOException {
     SegmentedLog log = openLog();
     hear("one");
     hear("two");
@@ -127,7 +127,7 @@ class RollbackTest extends TakeoverFixture {
     CompletableFuture<Position> met = meet(successor(fork + 3));
     finish(met);
     assertThat(met).isCompletedWithValue(new Position(SHARED, fork, false));
-    assertThat(remade).containsExactly("one", "two");
+    assertThat(replayed).containsExactly("one", "two");
     assertThat(parts.stream.offset()).isEqualTo(fork);
     assertThat(log.writtenOffset()).isEqualTo(fork);
     assertThat(history().nameOfStream(fork)).isEqualTo(SHARED);
@@ -141,7 +141,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void whereMemoryHasNoRoomForBothTheOldDatasetShouldGoFirst() throws IOException {
+  void theOldDatasetShouldBeFreedFirstIfBothDoNotFitInMemory() throws IOException {
     openLog();
     hear("one");
     long fork = parts.stream.offset();
@@ -158,11 +158,11 @@ class RollbackTest extends TakeoverFixture {
     finish(met);
     assertThat(met).isCompletedWithValue(new Position(SHARED, fork, false));
     assertThat(parts.condition.isDiverged()).isFalse();
-    assertThat(remade).containsExactly("one");
+    assertThat(replayed).containsExactly("one");
   }
 
   @Test
-  void aLinkThatIsGivenUpShouldLeaveEverythingAsItWas() throws IOException {
+  void closingTheLinkShouldCancelTheRollbackWithoutChanges() throws IOException {
     SegmentedLog log = openLog();
     hear("one");
     long fork = parts.stream.offset();
@@ -189,7 +189,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void aLogThatCannotBeAppliedShouldStayAndNotBeTriedAgain() throws IOException {
+  void aFailedReplayShouldKeepTheAofAndNotBeRetried() throws IOException {
     SegmentedLog log = openLog();
     hear("one");
     long fork = parts.stream.offset();
@@ -209,7 +209,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void nothingShouldBeGivenUpForAMasterThatCannotGoOnFromThere() throws IOException {
+  void shouldNotRollBackIfTheMasterCannotResyncFromTheDivergencePoint() throws IOException {
     SegmentedLog log = openLog();
     hear("one");
     MasterHistory master = successor(parts.stream.offset());
@@ -223,7 +223,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void withoutALogThereShouldBeNoWayBack() throws IOException {
+  void shouldNotRollBackWithoutAnAof() throws IOException {
     hear("one");
     CompletableFuture<Position> met = meet(successor(10));
     finish(met);
@@ -232,7 +232,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void whoIsNotAheadShouldAskByAnIdThatTheMasterKnows() throws IOException {
+  void aReplicaThatIsNotAheadShouldPsyncWithAnIdThatTheMasterKnows() throws IOException {
     hear("one");
     long end = parts.stream.offset();
     ReplicationId older = ReplicationId.random(new SplittableRandom(3));
@@ -248,7 +248,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void aMasterThatIsOnlyBehindShouldBeAskedLaterWhenItFollowsAnother() throws IOException {
+  void shouldRetryLaterIfTheMasterIsItselfALaggingReplica() throws IOException {
     openLog();
     hear("one");
     long behind = parts.stream.offset() - 5;

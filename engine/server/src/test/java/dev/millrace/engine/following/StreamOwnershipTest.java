@@ -39,7 +39,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void l5_aPromotedReplicaShouldGoOnUnderANewIdAfterWhatItHasOfItsMaster() {
+  void l5_aPromotedReplicaShouldTakeANewIdAndKeepTheMastersIdValid() {
     assertThat(stream.wanted(false).id()).isEqualTo(MASTERS);
     assertThat(parts.dataset.keyspace.expiryMode()).isEqualTo(ExpiryMode.HIDE);
     stream.takeOver();
@@ -49,7 +49,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void l5_nobodyShouldContinueFromADatasetThatIsNoStateOfTheStream() {
+  void l5_aDivergedDatasetShouldAllowNoPartialResync() {
     parts.condition.diverged();
     assertThat(stream.wanted(true).nothing()).isTrue();
     stream.takeOver();
@@ -58,7 +58,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void shouldAskForTheWholeDatasetAsSoonAsThatMayNotLackItsBeginning() {
+  void shouldRequestAFullSyncOnceMissingKeysAreNoLongerAllowed() {
     parts.condition.replaced(Origin.NO_KEYS);
     assertThat(stream.wanted(true).nothing()).isFalse();
     assertThat(stream.wanted(false).nothing()).isTrue();
@@ -68,7 +68,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void whatATransactionDidBeforeItMadeThisAReplicaShouldGoToNobody() {
+  void writesBeforeReplicaofInATransactionShouldNotBePropagated() {
     stream.takeOver();
     stream.handOver();
     assertThat(stream.wanted(false).nothing()).isFalse();

@@ -100,7 +100,7 @@ class GlobPatternTest {
 
   @Test
   @Tag("long")
-  void shouldTakeTimeThatGrowsWithTheProductOfTheLengthsOnly() {
+  void shouldNotBacktrackExponentially() {
     String pattern = "a*".repeat(300) + "b";
     String string = "a".repeat(3_000);
     assertTimeoutPreemptively(
@@ -108,7 +108,7 @@ class GlobPatternTest {
   }
 
   @Test
-  void shouldGiveUpBeyondAThousandStarsAsRedisDoes() {
+  void shouldNotMatchBeyondAThousandStarsLikeRedis() {
     String string = "a".repeat(1500);
     assertThat(matches("*a".repeat(1000), string)).isTrue();
     assertThat(matches("*a".repeat(1000) + "*", string)).isTrue();
@@ -132,7 +132,7 @@ class GlobPatternTest {
     "[\\M], m, false",
     "min*, maxmemory, false"
   })
-  void shouldIgnoreTheCaseOfLettersWhereAsked(String pattern, String string, boolean expected) {
+  void shouldSupportCaseInsensitiveMatching(String pattern, String string, boolean expected) {
     assertThat(matchesIgnoringCase(pattern, string)).isEqualTo(expected);
   }
 
@@ -159,7 +159,7 @@ class GlobPatternTest {
   }
 
   @Test
-  void shouldTellThePatternThatStandsForEverything() {
+  void shouldRecognizeTheMatchAllPattern() {
     List<Boolean> answers = new ArrayList<>();
     for (String pattern : List.of("*", "**", "", "a")) {
       byte[] bytes = pattern.getBytes(StandardCharsets.US_ASCII);

@@ -81,7 +81,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void onlyTheFollowerShouldBeReleasedAsTheCurrentThread() throws Exception {
+  void releaseCurrentThreadShouldHaveAnEffectOnlyOnTheFollower() throws Exception {
     affinity.bindHere();
 
     CoreAffinity.releaseCurrentThread();
@@ -104,7 +104,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aReleaseShouldKeepWithinTheCoresThatTheWakerWasConfinedToMeanwhile() throws Exception {
+  void aReleaseShouldRespectTheWakersNarrowedAffinityMask() throws Exception {
     CoreAffinity taskset = new CoreAffinity(() -> true);
     try (ExecutorService waker = Executors.newSingleThreadExecutor()) {
       waker.submit(taskset::join).get();
@@ -120,7 +120,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aRefreshShouldGiveTheFollowerTheCoresThatTheWakerHasGained() throws Exception {
+  void aRefreshShouldApplyTheWakersWidenedAffinityMask() throws Exception {
     CoreAffinity cpuset = new CoreAffinity(() -> true);
     try (ExecutorService waker = Executors.newSingleThreadExecutor()) {
       waker.submit(cpuset::join).get();

@@ -21,7 +21,7 @@ class DoorbellTest {
 
   @ParameterizedTest
   @EnumSource(Mechanism.class)
-  void noRingShouldBeMissedHoweverOftenTwoThreadsWakeEachOther(Mechanism mechanism) {
+  void shouldNeverLoseAWakeUpBetweenTwoThreads(Mechanism mechanism) {
     Doorbell[] bells = {
       new Doorbell(Environment.SYSTEM, mechanism), new Doorbell(Environment.SYSTEM, mechanism)
     };
@@ -48,7 +48,7 @@ class DoorbellTest {
 
   @ParameterizedTest
   @EnumSource(Mechanism.class)
-  void aRingWithoutWorkShouldLetTheThreadSleepOn(Mechanism mechanism) throws InterruptedException {
+  void shouldGoBackToSleepAfterAWakeUpWithoutWork(Mechanism mechanism) throws InterruptedException {
     Doorbell bell = new Doorbell(Environment.SYSTEM, mechanism);
     AtomicBoolean work = new AtomicBoolean();
     Thread sleeper = Thread.ofPlatform().start(() -> bell.await(work::get, never()));

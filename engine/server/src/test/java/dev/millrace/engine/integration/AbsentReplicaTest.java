@@ -66,7 +66,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void aStockReplicaShouldBeRememberedAcrossACrashAndWarnedOfOnceBeforeItFallsOff() {
+  void shouldTrackAnAbsentReplicaAcrossACrashAndWarnOnceBeforeItNeedsAFullSync() {
     try (LiveServer master =
             LiveServer.startLean(
                 "--aof-retention-size", "4mb",
@@ -116,7 +116,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void anEntryShouldOutliveARestartAndGoWhenItsReplicaReturnsOrIsForgotten() {
+  void anEntryShouldSurviveRestartsUntilItsReplicaReconnectsOrIsForgotten() {
     try (InProcessServer master = InProcessServer.start(directory)) {
       write(master, 10);
       visit(master, "one", 1);
@@ -146,7 +146,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void aDemotedMasterShouldForgetItsReplicasButAReplicaRemembersItsOwn() {
+  void demotionShouldClearAbsentReplicasButSubReplicasShouldBeTracked() {
     try (RealRedis newMaster = RealRedis.start("--repl-diskless-sync-delay", "0");
         InProcessServer server = InProcessServer.start(directory)) {
       write(server, 10);
@@ -172,7 +172,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void forgetShouldReplyOnlyOnceTheFileHasLostTheReplica() {
+  void forgetShouldReplyOnlyAfterTheReplicasFileIsUpdated() {
     try (InProcessServer master = InProcessServer.start(directory)) {
       Path file = directory.resolve("appendonlydir.replicas");
       visit(master, "gone", 1);

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * and OBJECT REFCOUNT, which exposes Redis's shared objects.
  */
 final class AcceptedDifferences {
-  private static final List<String> MAY_TELL_ENCODINGS = List.of("OBJECT", "EXEC", "EVAL");
+  private static final List<String> MAY_RETURN_ENCODINGS = List.of("OBJECT", "EXEC", "EVAL");
   private static final Pattern NEGATIVE_ZERO = Pattern.compile("\\$2\r\n-0\r\n|,-0\r\n");
 
   private AcceptedDifferences() {}
@@ -41,7 +41,7 @@ final class AcceptedDifferences {
    * change the encoding.
    */
   private static boolean isEncodingOfSortedSet(List<Object> command, byte[] our, byte[] their) {
-    return MAY_TELL_ENCODINGS.contains(command.getFirst().toString().toUpperCase(Locale.ROOT))
+    return MAY_RETURN_ENCODINGS.contains(command.getFirst().toString().toUpperCase(Locale.ROOT))
         && oneName(our).equals(oneName(their));
   }
 

@@ -17,7 +17,7 @@ class BackToRedisTest {
   @TempDir Path directory;
 
   @Test
-  void redisShouldFindTheWritesThatMillraceAcceptedOnItsRdbFile() {
+  void millraceShouldUpdateAnExistingRdbAtShutdownSoThatRedisSeesItsWrites() {
     try (RealRedis redis = RealRedis.startIn(directory)) {
       redis.client().call("SET", "k", "old");
       redis.client().call("SAVE");

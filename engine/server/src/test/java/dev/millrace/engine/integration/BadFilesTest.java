@@ -91,7 +91,7 @@ class BadFilesTest {
 
   @ParameterizedTest
   @EnumSource
-  void theBackgroundCheckShouldFindItAndANewBaseRepairIt(Harm how) throws IOException {
+  void theBackgroundCheckShouldDetectABadFileAndWriteANewBase(Harm how) throws IOException {
     try (InProcessServer master = master()) {
       harm(master.logDirectory(), how);
 
@@ -112,7 +112,7 @@ class BadFilesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"BASE_DELETED", "BASE_CORRUPTED", "OPEN_SEGMENT_DELETED", "DIRECTORY_MOVED"})
-  void aShutdownShouldRepairWhatNoCheckHasFoundYet(Harm how) throws IOException {
+  void aShutdownShouldRepairUndetectedBadFiles(Harm how) throws IOException {
     try (InProcessServer master = master()) {
       master.client().text("DEBUG", "PAUSE-CRON", 1);
       String digest = master.digest();
@@ -126,7 +126,7 @@ class BadFilesTest {
   }
 
   @Test
-  void theAofShouldBeWrittenAgainAfterTheWholeDataDirectoryIsGone() throws IOException {
+  void theAofShouldBeRecreatedIfTheDataDirectoryDisappears() throws IOException {
     Path data = Files.createDirectory(directory.resolve("data"));
     try (InProcessServer master = InProcessServer.start(data, SMALL)) {
       master.client().text("SET", "before", "v");

@@ -286,7 +286,7 @@ class ChangedCommandsTest {
   @Tag("long")
   @ParameterizedTest
   @FieldSource("TRANSCRIPTS")
-  void theTranscriptsShouldBeThoseOfRedis8(String lines) throws IOException {
+  void theTranscriptsShouldPassOnRealRedis8(String lines) throws IOException {
     try (RealRedis redis = LaterPeers.REDIS_8.start("--aclfile", aclFile.toString());
         Transcript transcript = new Transcript(redis, aclFile)) {
       transcript.play(lines);
@@ -294,7 +294,7 @@ class ChangedCommandsTest {
   }
 
   @Test
-  void shouldAcceptTheCategoriesOfModulesAndWhatRedis70Accepted() throws IOException {
+  void shouldAcceptModuleAclCategoriesAndArgumentsValidInRedis70() throws IOException {
     shouldBehaveAsRedis8(
         """
         acl-file user app on nopass +@all -@search -@timeseries +@json

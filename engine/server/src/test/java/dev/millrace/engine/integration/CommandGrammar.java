@@ -25,7 +25,7 @@ final class CommandGrammar {
   private static final int MANY_MAX = 200;
 
   /** Only one in this many blocking commands is generated, because each takes 100 ms. */
-  private static final int WAITS_SELDOM = 100;
+  private static final int BLOCKING_ONE_IN = 100;
 
   /** How the replies of two servers are compared. */
   enum Comparison {
@@ -114,7 +114,7 @@ final class CommandGrammar {
   Form any(RandomGenerator random) {
     while (true) {
       Form form = all.get(random.nextInt(all.size()));
-      if (!form.waits || random.nextInt(WAITS_SELDOM) == 0) {
+      if (!form.waits || random.nextInt(BLOCKING_ONE_IN) == 0) {
         return form;
       }
     }

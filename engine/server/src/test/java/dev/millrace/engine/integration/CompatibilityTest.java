@@ -137,7 +137,7 @@ class CompatibilityTest {
   }
 
   @Test
-  void shouldTellOfEveryCommandWhatThePageTells() throws IOException {
+  void theCompatibilityTableInTheDocsShouldBeUpToDate() throws IOException {
     String page = Files.readString(PAGE);
     int from = page.indexOf(BEGIN) + BEGIN.length();
     int to = page.indexOf(END);
@@ -152,7 +152,7 @@ class CompatibilityTest {
   }
 
   @Test
-  void shouldDescribeEveryCommandItKnowsAsRedisDoes() {
+  void commandInfoShouldMatchRedisForEverySupportedCommand() {
     for (String name : names()) {
       Object ours = info(millrace.client(), name);
       if (ours != null) {
@@ -162,7 +162,7 @@ class CompatibilityTest {
   }
 
   @Test
-  void shouldDocumentEveryCommandItKnowsAsRedisDoes() {
+  void commandDocsShouldMatchRedisForEverySupportedCommand() {
     for (String name : names()) {
       if (info(millrace.client(), name) != null && !name.contains("|")) {
         Map<String, Object> ours = docs(list(millrace.client().call("COMMAND", "DOCS", name)));
@@ -175,7 +175,7 @@ class CompatibilityTest {
 
   /** Covers every kind of key specification. */
   @Test
-  void shouldFindKeysWhereRedisFindsThem() {
+  void commandGetkeysShouldMatchRedis() {
     for (String line : LINES) {
       String[] words = line.replace("\"\"", "\0").split(" ", -1);
       for (int i = 0; i < words.length; i++) {
@@ -206,7 +206,7 @@ class CompatibilityTest {
       String state = info(millrace.client(), name) == null ? "missing" : remark(name);
       if (state == null) {
         equal++;
-      } else if (!isToldByContainer(name, state)) {
+      } else if (!isCoveredByContainer(name, state)) {
         String shown = name.replace("|", " ").toUpperCase(Locale.ROOT);
         rows.append("| `").append(shown).append("` | ").append(state).append(" |\n");
       }
@@ -217,7 +217,7 @@ class CompatibilityTest {
         + rows;
   }
 
-  private static boolean isToldByContainer(String name, String state) {
+  private static boolean isCoveredByContainer(String name, String state) {
     return name.contains("|") && state.equals(remark(name.substring(0, name.indexOf('|'))));
   }
 

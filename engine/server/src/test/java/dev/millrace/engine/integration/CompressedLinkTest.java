@@ -135,7 +135,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void l7_randomValuesWaitForASlowLinkAndGrowByLessThanTwoPercent() {
+  void l7_incompressibleDataSurvivesASlowLinkWithUnderTwoPercentOverhead() {
     try (InProcessServer master =
             InProcessServer.start(compressing("--repl-backlog-size", "64mb"));
         InProcessServer replica = InProcessServer.start(compressing());
@@ -154,7 +154,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void aLinkIsCompressedOnlyIfBothEndsWantItWhenItConnects() {
+  void aLinkIsCompressedOnlyIfBothEndsEnableItAtConnectTime() {
     try (RealRedis first =
             RealRedis.start("--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0");
         InProcessServer master = InProcessServer.start(compressing());
@@ -182,7 +182,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void theZstdProgramDecodesWhatIsSentToAPeerThatIntroducesItselfAsValkey() throws IOException {
+  void theZstdProgramDecodesTheDataSentToAValkeyReplica() throws IOException {
     try (InProcessServer master =
             InProcessServer.start(compressing("--repl-ping-replica-period", "999"));
         RespClient peer = RespClient.connect(master.port())) {
@@ -221,7 +221,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void aCorruptFrameIsNamedAndAskedForAgainWithoutBeingApplied() throws IOException {
+  void aCorruptFrameIsReportedAndRequestedAgainWithoutBeingApplied() throws IOException {
     byte[] good = Zstd.wrap(directory, Envelope.STREAM, set("a", "1").getBytes(ISO_8859_1));
     byte[] bad = Zstd.frame(directory, set("b", "2").getBytes(ISO_8859_1));
     bad[bad.length - 7] ^= 1;

@@ -42,21 +42,21 @@ class CompressedRdbTest {
   }
 
   @Test
-  void aDumpIsLoadedAndAStockReplicaGetsItPlain() throws IOException {
+  void aCompressedDumpIsLoadedAndSentUncompressedToAStockReplica() throws IOException {
     Files.write(directory.resolve("dump.rdb"), compressed);
 
     assertServedToStockRedis(InProcessServer.start(directory));
   }
 
   @Test
-  void aBaseIsLoadedAndAStockReplicaGetsItPlain() throws IOException {
+  void aCompressedBaseIsLoadedAndSentUncompressedToAStockReplica() throws IOException {
     writeAof(compressed);
 
     assertServedToStockRedis(InProcessServer.start(directory));
   }
 
   @Test
-  void aFullSyncIsStoredPlain() {
+  void aCompressedFullSyncIsStoredUncompressed() {
     try (ScriptedMaster master =
         ScriptedMaster.start(ScriptedMaster.fullSync("a".repeat(40), 0, compressed))) {
       InProcessServer replica = InProcessServer.start(directory);
@@ -71,7 +71,7 @@ class CompressedRdbTest {
   }
 
   @Test
-  void lz4IsRefusedByNameWithTheDirectiveToChange() throws IOException {
+  void lz4IsRejectedWithAnErrorNamingTheDirective() throws IOException {
     byte[] lz4 = compressed.clone();
     lz4[4] = 1;
     Files.write(directory.resolve("dump.rdb"), lz4);

@@ -21,7 +21,7 @@ class CompressedSegmentsTest {
   };
 
   @Test
-  void aStockReplicaContinuesFromThemAndAStockServerLoadsTheDirectory() {
+  void stockRedisResyncsFromCompressedSegmentsAndLoadsTheDirectory() {
     try (InProcessServer master = InProcessServer.start(COMPRESSING);
         RealRedis replica = Followers.stock(master.port())) {
       write(master, "old", 10);
@@ -49,7 +49,7 @@ class CompressedSegmentsTest {
 
   @Test
   @Tag("long")
-  void l5_anOldMasterRollsBackThroughThem() {
+  void l5_anOldMasterRollsBackThroughCompressedSegments() {
     try (InProcessServer old = InProcessServer.start(COMPRESSING);
         SlowLink link = SlowLink.to(old.port(), 1L << 32);
         InProcessServer next = InProcessServer.start()) {

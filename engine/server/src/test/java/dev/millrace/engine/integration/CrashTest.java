@@ -31,7 +31,7 @@ class CrashTest {
 
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
-  void noAcknowledgedWriteShouldBeLostOrDoneTwice() throws Exception {
+  void noAcknowledgedWriteShouldBeLostOrAppliedTwice() throws Exception {
     SplittableRandom random = new SplittableRandom(SEED);
     List<Writer> writers = new ArrayList<>();
     for (int i = 0; i < WRITERS; i++) {

@@ -22,7 +22,7 @@ class DebugBesideRedisTest {
   @TempDir Path directory;
 
   @Test
-  void shouldSayAsRedisWhetherAValueIsOneListpack() {
+  void debugListpackAndHtstatsShouldMatchRedis() {
     try (TwinStreams twins = new TwinStreams(directory, 1, DEBUG)) {
       twins.talk.play(
           """
@@ -68,7 +68,7 @@ class DebugBesideRedisTest {
   }
 
   @Test
-  void shouldCountInTheDigestWhatHasExpiredAndIsNotDeletedYet() {
+  void theDigestShouldIncludeExpiredKeysThatAreNotDeletedYet() {
     try (TwinStreams twins = new TwinStreams(directory, 1, DEBUG)) {
       twins.talk.play(
           """
@@ -83,7 +83,7 @@ class DebugBesideRedisTest {
   }
 
   @Test
-  void shouldTakePayloadsOfAWrongChecksumWhileToldToAndRefuseWhatIsWrongInThem() {
+  void skipChecksumValidationShouldStillRejectMalformedPayloads() {
     byte[] string = HexFormat.of().parseHex("000176" + "0a00" + "0000000000000000");
     byte[] listWithAnEmptyNode = HexFormat.of().parseHex("12010100" + "0a00" + "0000000000000000");
     try (TwinStreams twins = new TwinStreams(directory, 1, DEBUG)) {
@@ -101,7 +101,7 @@ class DebugBesideRedisTest {
   }
 
   @Test
-  void shouldSendToReplicasWhatDebugReplicateSaysAndNotRunIt() {
+  void debugReplicateShouldPropagateACommandWithoutRunningIt() {
     try (TwinStreams twins = new TwinStreams(directory, 1, DEBUG)) {
       twins.talk.play(
           """

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(180)
 @Tag("server")
 class DelayedReplicaTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String LONG = "3600";
 
   @TempDir Path directory;
@@ -52,14 +52,14 @@ class DelayedReplicaTest {
       assertThat(state(replica)).isEqualTo("delayed");
       assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(3));
 
-      await().atMost(PATIENCE).until(() -> replica.client().text("EXISTS", "later").equals("1"));
+      await().atMost(TIMEOUT).until(() -> replica.client().text("EXISTS", "later").equals("1"));
       assertThat(Duration.ofNanos(System.nanoTime() - begun))
           .isGreaterThanOrEqualTo(Duration.ofSeconds(3));
     }
   }
 
   @Test
-  void shouldEndBeforeAMistakeAndBeAMasterOfWhatWasThere() {
+  void shouldStopBeforeAFlushallAndBePromotedWithTheEarlierData() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", LONG)) {
       follow(replica, master.port());
@@ -76,7 +76,7 @@ class DelayedReplicaTest {
 
       assertThat(client.text("MILLRACE", "APPLY", "UNTIL", Long.toString(before))).isEqualTo("OK");
       assertThat(client.text("MILLRACE", "APPLY", "CATCHUP")).isEqualTo("OK");
-      await().atMost(PATIENCE).until(() -> state(replica).equals("held"));
+      await().atMost(TIMEOUT).until(() -> state(replica).equals("held"));
       assertThat(replica.infoNumber("replication", "repl_applied_offset")).isEqualTo(before);
       assertThat(replica.digest()).isEqualTo(wanted);
       assertThat(RespClient.render(client.call("MILLRACE", "APPLY", "UNTIL", "1")))
@@ -89,7 +89,7 @@ class DelayedReplicaTest {
       assertThat(replica.infoField("replication", "master_replid2")).isEqualTo("0".repeat(40));
       assertThat(replica.digest()).isEqualTo(wanted);
       client.text("SET", "own", "v");
-      await().atMost(PATIENCE).until(() -> baseAt(replica.logDirectory()) >= before);
+      await().atMost(TIMEOUT).until(() -> baseAt(replica.logDirectory()) >= before);
       String own = replica.digest();
       replica.stop();
       replica.restart("--repl-apply-delay", "0");
@@ -100,7 +100,7 @@ class DelayedReplicaTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Simulated
-  void aLimitShouldSurviveAKillRightAfterItsReply(boolean byTime) {
+  void applyUntilShouldSurviveAKillRightAfterItsReply(boolean byTime) {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica =
         SimulatedServer.start("repl-apply-delay " + LONG, "appendfsync always");
@@ -152,7 +152,7 @@ class DelayedReplicaTest {
 
   @Test
   @Simulated
-  void shouldBeToldATimeToEndAtAndToGoOnAgain() {
+  void shouldStopAtApplyUntilTimeAndContinueOnResume() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay " + LONG);
     replica.follow(master);
@@ -183,7 +183,7 @@ class DelayedReplicaTest {
 
   @Test
   @Tag("long")
-  void shouldNeverApplyHalfATransactionWhereverItIsToldToEnd() {
+  void shouldNeverApplyAPartialTransactionAtAnyUntilOffset() {
     long seed = 20261124;
     SplittableRandom random = new SplittableRandom(seed);
     try (InProcessServer master = InProcessServer.start();
@@ -204,7 +204,7 @@ class DelayedReplicaTest {
       while (at < to) {
         at = Math.min(to, at + random.nextLong(1, 200));
         replica.client().text("MILLRACE", "APPLY", "UNTIL", Long.toString(at));
-        await().atMost(PATIENCE).until(() -> List.of("held", "level").contains(state(replica)));
+        await().atMost(TIMEOUT).until(() -> List.of("held", "level").contains(state(replica)));
         assertThat(replica.client().text("GET", "a"))
             .as("seed %d, offset %d", seed, at)
             .isEqualTo(replica.client().text("GET", "b"));
@@ -218,7 +218,7 @@ class DelayedReplicaTest {
 
   @Test
   @Simulated
-  void shouldKeepItsDelayAndItsEndOverARestart() {
+  void shouldKeepTheDelayAndUntilOffsetAcrossARestart() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay 4");
     replica.follow(master);
@@ -249,7 +249,7 @@ class DelayedReplicaTest {
   }
 
   @Test
-  void shouldTakeBasesWhereSegmentsEndAndServeReplicasOfItsOwn() {
+  void shouldWriteBasesAtSegmentBoundariesAndServeSubReplicas() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica =
             InProcessServer.start("--repl-apply-delay", LONG, "--aof-segment-size", "65536");
@@ -261,17 +261,17 @@ class DelayedReplicaTest {
       // Stop mid-segment; at a segment boundary the rewrite would start immediately.
       replica.client().text("MILLRACE", "APPLY", "UNTIL", Long.toString(base + 5000));
       replica.client().text("MILLRACE", "APPLY", "CATCHUP");
-      await().atMost(PATIENCE).until(() -> state(replica).equals("held"));
+      await().atMost(TIMEOUT).until(() -> state(replica).equals("held"));
       assertThat(replica.client().text("BGREWRITEAOF")).contains("scheduled");
       replica.client().text("MILLRACE", "APPLY", "UNTIL", Long.toString(master.offset() - 1000));
-      await().atMost(PATIENCE).until(() -> baseAt(replica.logDirectory()) > base);
+      await().atMost(TIMEOUT).until(() -> baseAt(replica.logDirectory()) > base);
       assertThat(baseAt(replica.logDirectory())).isLessThan(master.offset() - 1000);
-      await().atMost(PATIENCE).until(() -> state(replica).equals("held"));
+      await().atMost(TIMEOUT).until(() -> state(replica).equals("held"));
 
       // Sub-replicas receive everything that the delayed replica has journaled.
       below.follow(replica.port());
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .untilAsserted(() -> {
             assertThat(below.infoField("replication", "master_link_status")).isEqualTo("up");
             assertThat(below.offset()).isEqualTo(master.offset());
@@ -284,7 +284,7 @@ class DelayedReplicaTest {
       awaitJournaled(master, replica);
       replica.client().text("MILLRACE", "APPLY", "RESUME");
       replica.client().text("MILLRACE", "APPLY", "CATCHUP");
-      await().atMost(PATIENCE).until(() -> state(replica).equals("level"));
+      await().atMost(TIMEOUT).until(() -> state(replica).equals("level"));
       assertThat(replica.digest()).isEqualTo(master.digest());
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
     }
@@ -292,7 +292,7 @@ class DelayedReplicaTest {
 
   @Test
   @Tag("long")
-  void l1_shouldHoldItsMastersBytesAndShowTheSameDigestAtAnOffset() throws IOException {
+  void l1_shouldMatchTheMastersAofBytesAndDigestAtAnOffset() throws IOException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "2")) {
       follow(replica, master.port());
@@ -302,17 +302,17 @@ class DelayedReplicaTest {
       master.client().text("SET", "more", "v");
       String found = digestAt(replica, offset);
       assertThat(found).isEqualTo(wanted);
-      await().atMost(PATIENCE).until(() -> state(replica).equals("level"));
+      await().atMost(TIMEOUT).until(() -> state(replica).equals("level"));
       master.client().text("SELECT", "0");
       // Disable the delay at runtime, making it a normal replica, then enable it again.
       for (String delay : List.of("0", "2")) {
         replica.client().text("CONFIG", "SET", "repl-apply-delay", delay);
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(() ->
                 replica.info("replication").containsKey("repl_apply_state") != delay.equals("0"));
         master.client().text("SET", "delay", delay);
-        await().atMost(PATIENCE).until(() -> replica.client().text("GET", "delay").equals(delay));
+        await().atMost(TIMEOUT).until(() -> replica.client().text("GET", "delay").equals(delay));
       }
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(replica.digest()).isEqualTo(master.digest());
@@ -323,7 +323,7 @@ class DelayedReplicaTest {
 
   @Test
   @Tag("long")
-  void shouldEndEqualWhateverItIsToldAndHoweverItIsStopped() {
+  void shouldConvergeUnderRandomAdminCommandsAndRestarts() {
     long seed = Long.getLong("millrace.seed", 20261124);
     int rounds = Integer.getInteger("millrace.rounds", 6);
     SplittableRandom random = new SplittableRandom(seed);
@@ -361,14 +361,14 @@ class DelayedReplicaTest {
           replica.client().call("MILLRACE", "APPLY", "RESUME");
           await()
               .alias(told)
-              .atMost(PATIENCE)
+              .atMost(TIMEOUT)
               .until(() -> replica.digest().equals(master.digest()));
         }
       }
       replica.client().call("MILLRACE", "APPLY", "RESUME");
       await()
           .alias("seed " + seed)
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> replica.digest().equals(master.digest()));
       assertThat(master.infoNumber("stats", "sync_full")).as("seed %d", seed).isEqualTo(1);
       assertThat(replica.offset()).isEqualTo(master.offset());
@@ -376,7 +376,7 @@ class DelayedReplicaTest {
   }
 
   @Test
-  void shouldSayWhatItNeeds() {
+  void shouldExplainMissingPrerequisitesInErrors() {
     try (InProcessServer server = InProcessServer.start("--appendonly", "no")) {
       RespClient client = server.client();
       assertThat(RespClient.render(client.call("CONFIG", "SET", "repl-apply-delay", "5")))
@@ -391,7 +391,7 @@ class DelayedReplicaTest {
   }
 
   @Test
-  void anEndThatIsPassedShouldBeRefusedOrForgotten() {
+  void anUntilOffsetInThePastShouldBeRejectedOrCleared() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", LONG)) {
       follow(replica, master.port());
@@ -399,7 +399,7 @@ class DelayedReplicaTest {
       awaitJournaled(master, replica);
       RespClient client = replica.client();
       client.text("MILLRACE", "APPLY", "CATCHUP");
-      await().atMost(PATIENCE).until(() -> state(replica).equals("level"));
+      await().atMost(TIMEOUT).until(() -> state(replica).equals("level"));
       assertThat(RespClient.render(client.call("CONFIG", "SET", "repl-apply-until", "1")))
           .contains("the dataset is at offset " + replica.offset());
       assertThat(client.text("CONFIG", "GET", "repl-apply-until")).contains("-1");
@@ -413,7 +413,7 @@ class DelayedReplicaTest {
       assertThat(client.text("CONFIG", "GET", "repl-apply-until")).contains("-1");
       client.text("MILLRACE", "APPLY", "CATCHUP");
       awaitJournaled(master, replica);
-      await().atMost(PATIENCE).until(() -> replica.digest().equals(master.digest()));
+      await().atMost(TIMEOUT).until(() -> replica.digest().equals(master.digest()));
     }
   }
 
@@ -479,6 +479,6 @@ class DelayedReplicaTest {
   }
 
   private static void awaitJournaled(Peer master, Peer replica) {
-    await().atMost(PATIENCE).until(() -> hasJournaled(master, replica));
+    await().atMost(TIMEOUT).until(() -> hasJournaled(master, replica));
   }
 }

@@ -67,7 +67,7 @@ class DifferentialTest {
               "stream-node-max-entries", "3"));
 
   @Test
-  void shouldReplyAndKeepWhatRedisDoes() throws Exception {
+  void repliesAndDatasetShouldMatchRedis() throws Exception {
     System.out.printf("differential run: %,d commands of seed %d%n", COMMANDS, SEED);
     try (LiveServer ours =
             LiveServer.start("--auto-aof-rewrite-percentage", "0", SPARSE, SPARSE_BYTES);

@@ -27,19 +27,19 @@ import org.junit.jupiter.api.io.TempDir;
 class DualChannelTest {
   private static final String ID = "c".repeat(40);
   private static final long OFFSET = 7000;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 
   @Test
-  void l1_aValkeyReplicaShouldGetTheDatasetByOneConnectionAndTheStreamByTheOther() {
+  void l1_aValkeyReplicaShouldGetTheRdbAndTheStreamOnSeparateConnections() {
     try (InProcessServer master = InProcessServer.start();
         RespClient first = RespClient.connect(master.port())) {
       master.client().text("SET", "before", "v");
       introduce(first);
       assertThat(first.text("PSYNC", "?", "-1")).isEqualTo("DUALCHANNELSYNC");
       try (RespClient second = RespClient.connect(master.port())) {
-        String[] stands = askForDataset(second);
+        String[] stands = requestRdb(second);
         // Write after the snapshot but before the second PSYNC; the AOF retains these writes.
         master.client().text("SELECT", "3");
         master.client().text("SET", "during", "sync");
@@ -59,7 +59,7 @@ class DualChannelTest {
       }
       first.send("REPLCONF", "ACK", Long.toString(master.offset()));
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> master.info("replication").toString().contains("state=online"));
       // The second PSYNC counts as part of the one full sync.
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
@@ -70,26 +70,26 @@ class DualChannelTest {
   }
 
   @Test
-  void theDatabaseOfAStreamThatIsPassedOnShouldBeTold() {
+  void aChainedReplicaShouldAnnounceTheSelectedDatabaseInEndoff() {
     try (InProcessServer top = InProcessServer.start();
         InProcessServer master = InProcessServer.start()) {
       top.client().text("SELECT", "5");
       top.client().text("SET", "key", "1");
       master.follow(top.port());
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> master.infoField("replication", "master_link_status").equals("up"));
       top.client().text("SET", "key", "2");
-      await().atMost(PATIENCE).until(() -> master.offset() == top.offset());
+      await().atMost(TIMEOUT).until(() -> master.offset() == top.offset());
       try (RespClient second = RespClient.connect(master.port())) {
-        assertThat(askForDataset(second)[2]).isEqualTo("5");
+        assertThat(requestRdb(second)[2]).isEqualTo("5");
         assertThat(text(dataset(second))).contains("key");
       }
     }
   }
 
   @Test
-  void aReplicaThatWasNotToldToUseTwoShouldGetBothByOne() {
+  void shouldUseOneConnectionWhenTheRdbChannelIsDisabled() {
     try (InProcessServer master = InProcessServer.start("--repl-rdb-channel", "no");
         RespClient first = RespClient.connect(master.port())) {
       introduce(first);
@@ -98,7 +98,7 @@ class DualChannelTest {
   }
 
   @Test
-  void whoeverAsksForTheDatasetOnlyShouldGetIt() {
+  void anRdbOnlyClientShouldGetTheRdbAndBeDisconnected() {
     try (InProcessServer master = InProcessServer.start();
         RespClient dump = RespClient.connect(master.port());
         RespClient announced = RespClient.connect(master.port())) {
@@ -109,14 +109,14 @@ class DualChannelTest {
       assertThat(announced.text("REPLCONF", "rdb-only", "1")).isEqualTo("OK");
       assertThat(announced.text("PSYNC", "?", "-1")).startsWith("FULLRESYNC ");
       assertThat(text(dataset(announced))).startsWith("REDIS").contains("key");
-      await().atMost(PATIENCE).until(() -> dump.isAtEnd() && announced.isAtEnd());
+      await().atMost(TIMEOUT).until(() -> dump.isAtEnd() && announced.isAtEnd());
       assertThat(master.infoNumber("replication", "connected_slaves")).isZero();
       assertThat(resyncs(master)).contains("done").doesNotContain("under-way", "broken-off");
     }
   }
 
   @Test
-  void whoeverAsksForTheFunctionsOnlyShouldGetThemWithoutKeys() {
+  void rdbFilterOnlyFunctionsShouldSendNoKeys() {
     try (InProcessServer master = InProcessServer.start();
         RespClient dump = RespClient.connect(master.port())) {
       master.client().text("SET", "key", "v");
@@ -131,12 +131,12 @@ class DualChannelTest {
           .startsWith("REDIS")
           .contains("register_function")
           .doesNotContain("key");
-      await().atMost(PATIENCE).until(dump::isAtEnd);
+      await().atMost(TIMEOUT).until(dump::isAtEnd);
     }
   }
 
   @Test
-  void whoeverHangsUpAsSoonAsItHasTheDatasetShouldBeNotedAsServed() {
+  void aDisconnectRightAfterTheRdbShouldBeRecordedAsDone() {
     try (InProcessServer master = InProcessServer.start()) {
       master.client().text("SET", "key", "v".repeat(100_000));
       for (int i = 0; i < 20; i++) {
@@ -146,13 +146,13 @@ class DualChannelTest {
           dataset(dump);
         }
       }
-      await().atMost(PATIENCE).until(() -> !resyncs(master).contains("under-way"));
+      await().atMost(TIMEOUT).until(() -> !resyncs(master).contains("under-way"));
       assertThat(resyncs(master)).contains("done").doesNotContain("broken-off");
     }
   }
 
   @Test
-  void whoeverHangsUpBeforeItHasTheDatasetShouldBeNotedAsNotServed() {
+  void aDisconnectDuringTheRdbShouldBeRecordedAsAborted() {
     try (InProcessServer master = InProcessServer.start("--repl-transfer-max-rate", "2mb")) {
       // Write more than fits in a socket buffer.
       SplittableRandom random = new SplittableRandom(1);
@@ -166,13 +166,13 @@ class DualChannelTest {
         dump.send("SYNC");
         assertThat(dump.nextLine()).startsWith("$");
       }
-      await().atMost(PATIENCE).until(() -> !resyncs(master).contains("under-way"));
+      await().atMost(TIMEOUT).until(() -> !resyncs(master).contains("under-way"));
       assertThat(resyncs(master)).contains("broken-off").doesNotContain("done");
     }
   }
 
   @Test
-  void aReplicaOfAValkeyShouldApplyWhatCameMeanwhileAfterTheDataset() {
+  void aReplicaOfValkeyShouldApplyTheBufferedStreamAfterTheRdb() {
     CountDownLatch hold = new CountDownLatch(1);
     String set = "*3\r\n$3\r\nSET\r\n$6\r\nduring\r\n$4\r\nsync\r\n";
     byte[] rdb = datasetInDatabase(4);
@@ -199,7 +199,7 @@ class DualChannelTest {
                 });
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> replica.offset() == OFFSET + set.length());
+      await().atMost(TIMEOUT).until(() -> replica.offset() == OFFSET + set.length());
       assertThat(replica.infoField("replication", "master_replid")).isEqualTo(ID);
       replica.client().text("SELECT", "4");
       assertThat(replica.client().text("GET", "base")).isEqualTo("0");
@@ -213,7 +213,7 @@ class DualChannelTest {
   }
 
   @Test
-  void aValkeyThatForgotTheSecondConnectionShouldBeAskedAnew() {
+  void shouldRestartTheSyncIfValkeyRejectsTheRdbClientId() {
     byte[] rdb = datasetInDatabase(0);
     try (ScriptedMaster master =
             ScriptedMaster.start(
@@ -232,7 +232,7 @@ class DualChannelTest {
                 ScriptedMaster.fullSync(ID, OFFSET, rdb));
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> replica.offset() == OFFSET);
+      await().atMost(TIMEOUT).until(() -> replica.offset() == OFFSET);
       assertThat(replica.client().text("GET", "base")).isEqualTo("0");
     }
   }
@@ -244,7 +244,7 @@ class DualChannelTest {
   }
 
   /** Requests the RDB. Returns the offset, replication ID, database and client ID from $ENDOFF. */
-  private static String[] askForDataset(RespClient second) {
+  private static String[] requestRdb(RespClient second) {
     assertThat(
             second.text(
                 "REPLCONF",
@@ -276,9 +276,9 @@ class DualChannelTest {
       source.client().text("SELECT", Integer.toString(database));
       source.client().text("SET", "base", "0");
       below.follow(source.port());
-      await().atMost(PATIENCE).until(() -> below.offset() == source.offset());
+      await().atMost(TIMEOUT).until(() -> below.offset() == source.offset());
       source.client().text("SET", "base", "0");
-      await().atMost(PATIENCE).until(() -> below.offset() == source.offset());
+      await().atMost(TIMEOUT).until(() -> below.offset() == source.offset());
       dump.text("REPLCONF", "rdb-only", "1");
       dump.send("SYNC");
       return dataset(dump);

@@ -57,7 +57,7 @@ class ExecutorAffinityTest {
   }
 
   @Test
-  void onlyTheExecutorShouldBeBoundAndOnlyWhileItHasLightRequests() throws IOException {
+  void onlyTheExecutorShouldBePinnedAndOnlyUnderLightLoad() throws IOException {
     try (LiveServer server = LiveServer.start()) {
       pid = server.infoNumber("server", "process_id");
       List<List<Object>> startingThreads =
@@ -84,7 +84,7 @@ class ExecutorAffinityTest {
   }
 
   @Test
-  void aLongCommandShouldNotStayBound() throws IOException {
+  void aLongCommandShouldUnpinTheExecutor() throws IOException {
     try (LiveServer server = LiveServer.start();
         RespClient slow = RespClient.connect(server.port())) {
       pid = server.infoNumber("server", "process_id");
@@ -98,7 +98,7 @@ class ExecutorAffinityTest {
   }
 
   @Test
-  void theDirectiveShouldEndTheAffinityAtOnce() throws IOException {
+  void disablingExecutorAffinityShouldUnpinImmediately() throws IOException {
     try (LiveServer server = LiveServer.start()) {
       pid = server.infoNumber("server", "process_id");
       awaitBoundExecutor(server);
@@ -113,7 +113,7 @@ class ExecutorAffinityTest {
   }
 
   @Test
-  void noThreadShouldLeaveTheCoreThatTasksetGaveARunningServer() throws Exception {
+  void shouldRespectAnAffinitySetByTasksetAtRuntime() throws Exception {
     try (LiveServer server = LiveServer.start()) {
       pid = server.infoNumber("server", "process_id");
       awaitBoundExecutor(server);

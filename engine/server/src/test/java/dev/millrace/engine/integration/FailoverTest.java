@@ -21,7 +21,7 @@ class FailoverTest {
   private static final String[] DEBUG = {"--enable-debug-command", "yes"};
 
   @Test
-  void theMastersPartShouldGoToAStockReplicaAndBackByPartialResyncs() {
+  void shouldFailOverToAStockReplicaAndBackWithPartialResyncs() {
     try (InProcessServer ours = InProcessServer.start();
         RealRedis stock = RealRedis.start(DEBUG)) {
       Traffic.set(ours.port(), "before", 100, 700, 100 * 700);
@@ -46,7 +46,7 @@ class FailoverTest {
   }
 
   @Test
-  void theMastersPartShouldGoBetweenTwoOfOursWithNothingWrittenInBetween() {
+  void shouldFailOverAndBackBetweenMillraceServersWithoutWritesInBetween() {
     try (InProcessServer first = InProcessServer.start();
         InProcessServer second = InProcessServer.start()) {
       first.client().text("SET", "k", "v");

@@ -36,11 +36,11 @@ class FullSyncTest {
   private static final String ID = "a".repeat(40);
 
   /** Loads smaller than this setting are invisible to clients. */
-  private static final String SEEN = "--loading-process-events-interval-bytes";
+  private static final String EVENTS_INTERVAL = "--loading-process-events-interval-bytes";
 
   private static final int KEYS = 300;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static byte[] sound;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static byte[] validRdb;
 
   @TempDir Path directory;
 
@@ -56,7 +56,7 @@ class FullSyncTest {
       client.text("RPUSH", "list", "a", "b");
       client.text("FUNCTION", "LOAD", library("new"));
       try (RawReplica replica = RawReplica.psync(source.port())) {
-        sound = replica.rdb();
+        validRdb = replica.rdb();
       }
     }
   }
@@ -70,8 +70,8 @@ class FullSyncTest {
   }
 
   /** Returns the RDB with the given fault injected. */
-  private static byte[] damaged(String fault) {
-    byte[] rdb = sound.clone();
+  private static byte[] corrupted(String fault) {
+    byte[] rdb = validRdb.clone();
     int middle = rdb.length / 2;
     switch (fault) {
       case "a flipped byte" -> rdb[middle] ^= 1;
@@ -107,10 +107,10 @@ class FullSyncTest {
     "bytes after its end, swapdb, yes"
   })
   @Tag("long")
-  void aDamagedDatasetShouldBeDroppedAndAskedForAgain(
+  void aCorruptRdbShouldBeDiscardedAndRequestedAgain(
       String fault, String mode, String appendonly) {
     try (ScriptedMaster master =
-            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, damaged(fault)));
+            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted(fault)));
         InProcessServer replica =
             InProcessServer.start(
                 directory,
@@ -118,15 +118,15 @@ class FullSyncTest {
                 mode,
                 "--appendonly",
                 appendonly,
-                SEEN,
+                EVENTS_INTERVAL,
                 "1024")) {
       RespClient client = replica.client();
       client.text("SET", "old", "data");
       client.text("FUNCTION", "LOAD", library("old"));
       CountDownLatch hold = new CountDownLatch(1);
-      master.then(link -> sendSoundAfter(hold, link));
+      master.then(link -> sendValidRdbAfter(hold, link));
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
       // Before the second sync, none of the corrupt RDB's data must be visible.
       boolean kept = mode.equals("swapdb");
       assertThat(client.text("DBSIZE")).isEqualTo(kept ? "1" : "0");
@@ -135,58 +135,58 @@ class FullSyncTest {
           .contains(kept ? "old" : "ERR Function not found");
       assertThat(replica.infoNumber("persistence", "loading")).isZero();
       hold.countDown();
-      awaitSound(replica, 2000);
+      awaitLoaded(replica, 2000);
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"swapdb", "disabled", "on-empty-db"})
-  void aLinkLostInTheMiddleOfADatasetShouldLeaveTheOldOne(String mode) {
-    byte[] half = Arrays.copyOf(sound, sound.length / 2);
+  void losingTheLinkMidTransferShouldKeepTheOldDataset(String mode) {
+    byte[] half = Arrays.copyOf(validRdb, validRdb.length / 2);
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
               link.shakeHands();
-              link.send("+FULLRESYNC " + ID + " 1000\r\n$" + sound.length + "\r\n");
+              link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
               link.send(half);
             });
         InProcessServer replica =
-            InProcessServer.start(directory, "--repl-diskless-load", mode, SEEN, "1024")) {
+            InProcessServer.start(directory, "--repl-diskless-load", mode, EVENTS_INTERVAL, "1024")) {
       replica.client().text("SET", "old", "data");
       CountDownLatch hold = new CountDownLatch(1);
-      master.then(link -> sendSoundAfter(hold, link));
+      master.then(link -> sendValidRdbAfter(hold, link));
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
       assertThat(replica.client().text("GET", "old")).isEqualTo("data");
       assertThat(replica.client().text("DBSIZE")).isEqualTo("1");
       hold.countDown();
-      awaitSound(replica, 2000);
+      awaitLoaded(replica, 2000);
     }
   }
 
   @Test
   @Tag("long")
-  void aCorruptDatasetShouldBeDroppedWithoutWaitingForItsRest() {
-    byte[] start = Arrays.copyOf(damaged("an unknown type"), 2000);
+  void aCorruptRdbShouldBeDiscardedBeforeTheTransferEnds() {
+    byte[] start = Arrays.copyOf(corrupted("an unknown type"), 2000);
     try (ScriptedMaster master = ScriptedMaster.start(link -> sendAndStay(start, link));
         InProcessServer replica =
-            InProcessServer.start(directory, "--repl-timeout", "600", SEEN, "1024")) {
-      master.then(ScriptedMaster.fullSync(ID, 2000, sound));
+            InProcessServer.start(directory, "--repl-timeout", "600", EVENTS_INTERVAL, "1024")) {
+      master.then(ScriptedMaster.fullSync(ID, 2000, validRdb));
       replica.follow(master.port());
-      awaitSound(replica, 2000);
+      awaitLoaded(replica, 2000);
     }
   }
 
   @Test
   @Tag("long")
-  void aShutdownDuringAFullSyncShouldLeaveNoThreadThatReads() {
-    byte[] half = Arrays.copyOf(sound, sound.length / 2);
+  void aShutdownDuringAFullSyncShouldStopTheRdbReaderThread() {
+    byte[] half = Arrays.copyOf(validRdb, validRdb.length / 2);
     try (ScriptedMaster master = ScriptedMaster.start(link -> sendAndStay(half, link))) {
       try (InProcessServer replica =
-          InProcessServer.start(directory, "--repl-timeout", "600", SEEN, "1024")) {
+          InProcessServer.start(directory, "--repl-timeout", "600", EVENTS_INTERVAL, "1024")) {
         replica.follow(master.port());
-        await().atMost(PATIENCE).until(FullSyncTest::isReadingAhead);
+        await().atMost(TIMEOUT).until(FullSyncTest::isReadingAhead);
       }
-      await().atMost(PATIENCE).until(() -> !isReadingAhead());
+      await().atMost(TIMEOUT).until(() -> !isReadingAhead());
     }
   }
 
@@ -198,32 +198,32 @@ class FullSyncTest {
   /** Announces the full RDB length, sends only this part, and keeps the link open. */
   private static void sendAndStay(byte[] part, ScriptedMaster.Link link) throws IOException {
     link.shakeHands();
-    link.send("+FULLRESYNC " + ID + " 1000\r\n$" + sound.length + "\r\n");
+    link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
     link.send(part);
     link.stay();
   }
 
   @Test
-  void aDatasetWhoseLengthIsNotToldShouldEndWithItsMark() {
+  void shouldLoadADisklessRdbDelimitedByAnEofMark() {
     String mark = "m".repeat(40);
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
               link.shakeHands();
               link.send("+FULLRESYNC " + ID + " 1000\r\n$EOF:" + mark + "\r\n");
-              for (int at = 0; at < sound.length; at += 997) {
-                link.send(Arrays.copyOfRange(sound, at, Math.min(sound.length, at + 997)));
+              for (int at = 0; at < validRdb.length; at += 997) {
+                link.send(Arrays.copyOfRange(validRdb, at, Math.min(validRdb.length, at + 997)));
               }
               link.send(mark);
               link.stay();
             });
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());
-      awaitSound(replica, 1000);
+      awaitLoaded(replica, 1000);
     }
   }
 
   @Test
-  void aMasterThatKnowsNoPsyncShouldBeFollowedBySync() {
+  void shouldFallBackToSyncIfTheMasterLacksPsync() {
     String unknown = "-ERR unknown command\r\n";
     ScriptedMaster.Script old =
         link -> {
@@ -233,7 +233,7 @@ class FullSyncTest {
             command = link.command();
           }
           link.send("\n\n");
-          link.sendDataset(sound);
+          link.sendDataset(validRdb);
           link.send("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
           link.send("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n*1\r\n$4\r\nPING\r\n");
           Thread.sleep(1500);
@@ -242,11 +242,11 @@ class FullSyncTest {
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> RespClient.render(replica.client().call("GET", "k")).equals("v"));
       assertThat(replica.client().text("DBSIZE")).isEqualTo(Integer.toString(KEYS + 2));
       // After the link drops, another full sync follows, because this master has no partial resync.
-      await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 4);
+      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 4);
       assertThat(master.asked()).noneMatch(each -> each.startsWith("REPLCONF ACK"));
       assertThat(master.syncsAsked().get(1)).isEqualTo("SYNC");
       assertThat(master.syncsAsked().get(3)).isEqualTo("SYNC");
@@ -255,38 +255,38 @@ class FullSyncTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
-  void anEarlierStateOfTheSameHistoryShouldBeServedUntilTheNewOneIsThere(String appendonly) {
+  void shouldServeTheOldDatasetDuringAFullSyncWithTheSameReplicationId(String appendonly) {
     CountDownLatch second = new CountDownLatch(1);
     CountDownLatch rest = new CountDownLatch(1);
-    int half = sound.length / 2;
+    int half = validRdb.length / 2;
     try (ScriptedMaster master =
             ScriptedMaster.start(
                 link -> {
                   link.shakeHands();
                   link.send("+FULLRESYNC " + ID + " 1000\r\n");
-                  link.sendDataset(sound);
+                  link.sendDataset(validRdb);
                   second.await();
                 },
                 link -> {
                   link.shakeHands();
-                  link.send("+FULLRESYNC " + ID + " 9000\r\n$" + sound.length + "\r\n");
-                  link.send(Arrays.copyOf(sound, half));
+                  link.send("+FULLRESYNC " + ID + " 9000\r\n$" + validRdb.length + "\r\n");
+                  link.send(Arrays.copyOf(validRdb, half));
                   rest.await();
-                  link.send(Arrays.copyOfRange(sound, half, sound.length));
+                  link.send(Arrays.copyOfRange(validRdb, half, validRdb.length));
                   link.stay();
                 });
         InProcessServer replica =
             InProcessServer.start(
-                directory, "--appendonly", appendonly, "--replica-read-only", "no", SEEN, "1024")) {
+                directory, "--appendonly", appendonly, "--replica-read-only", "no", EVENTS_INTERVAL, "1024")) {
       replica.follow(master.port());
-      awaitSound(replica, 1000);
+      awaitLoaded(replica, 1000);
       RespClient client = replica.client();
       client.text("SET", "mine", "old");
       client.text("DEL", "new:0");
       second.countDown();
-      await().atMost(PATIENCE).until(() -> replica.infoNumber("persistence", "async_loading") == 1);
+      await().atMost(TIMEOUT).until(() -> replica.infoNumber("persistence", "async_loading") == 1);
       assertThat(replica.infoNumber("persistence", "loading")).isZero();
-      assertThat(replica.infoNumber("persistence", "loading_total_bytes")).isEqualTo(sound.length);
+      assertThat(replica.infoNumber("persistence", "loading_total_bytes")).isEqualTo(validRdb.length);
       assertThat(client.text("EVAL", "return redis.call('get', KEYS[1])", "1", "mine"))
           .isEqualTo("old");
       assertThat(client.text("FCALL", "f", "0")).isEqualTo("new");
@@ -302,47 +302,47 @@ class FullSyncTest {
         assertThat(client.call("SAVE")).isEqualTo(loadingError());
         rest.countDown();
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(() -> replica.infoField("replication", "master_link_status").equals("up"));
         assertThat(watching.text("EXEC")).isEqualTo("(nil)");
       }
       assertThat(client.text("GET", "mine")).isEqualTo("(nil)");
-      awaitSound(replica, 9000);
+      awaitLoaded(replica, 9000);
     }
   }
 
   @Test
-  void aReplicaWithoutKeysShouldNotBeReadFromWhileItsFirstDatasetIsLoaded() {
+  void anEmptyReplicaShouldRejectReadsDuringItsFirstSync() {
     CountDownLatch rest = new CountDownLatch(1);
-    int half = sound.length / 2;
+    int half = validRdb.length / 2;
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
               link.shakeHands();
-              link.send("+FULLRESYNC " + ID + " 1000\r\n$" + sound.length + "\r\n");
-              link.send(Arrays.copyOf(sound, half));
+              link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
+              link.send(Arrays.copyOf(validRdb, half));
               rest.await();
-              link.send(Arrays.copyOfRange(sound, half, sound.length));
+              link.send(Arrays.copyOfRange(validRdb, half, validRdb.length));
               link.stay();
             });
-        InProcessServer replica = InProcessServer.start(directory, SEEN, "1024")) {
+        InProcessServer replica = InProcessServer.start(directory, EVENTS_INTERVAL, "1024")) {
       RespClient client = replica.client();
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> replica.infoNumber("persistence", "loading") == 1);
+      await().atMost(TIMEOUT).until(() -> replica.infoNumber("persistence", "loading") == 1);
       assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
       assertThat(client.call("GET", "old")).isEqualTo(loadingError());
       assertThat(client.text("WATCH", "old")).isEqualTo("OK");
       rest.countDown();
-      awaitSound(replica, 1000);
+      awaitLoaded(replica, 1000);
     }
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("long")
-  void l5_aReplicaPromotedAfterAHalfLoadedDatasetShouldBeginItsLogAnew(boolean clean) {
+  void l5_aReplicaPromotedAfterAFailedLoadShouldStartANewAof(boolean clean) {
     try (ScriptedMaster master =
-            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, damaged("a flipped byte")));
-        LiveServer replica = LiveServer.start("--repl-diskless-load", "disabled", SEEN, "1024")) {
+            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("a flipped byte")));
+        LiveServer replica = LiveServer.start("--repl-diskless-load", "disabled", EVENTS_INTERVAL, "1024")) {
       replica.client().text("SET", "old", "data");
       String before = replica.infoField("replication", "master_replid");
       master.then(link -> {
@@ -350,7 +350,7 @@ class FullSyncTest {
         link.stay();
       });
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
       // The dataset no longer matches its replication history, so partial resync is not allowed.
       assertThat(master.syncsAsked().get(1)).isEqualTo("PSYNC ? -1");
       assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
@@ -361,7 +361,7 @@ class FullSyncTest {
       assertThat(replica.infoField("replication", "master_replid2")).isEqualTo("0".repeat(40));
       long end = replica.offset();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> replica.infoNumber("replication", "log_durable_offset") >= end);
       if (clean) {
         replica.stop();
@@ -377,21 +377,21 @@ class FullSyncTest {
 
   @Test
   @Tag("long")
-  void l5_aRestartAfterAHalfLoadedDatasetShouldFindWhatTheLogHeld() {
+  void l5_aRestartAfterAFailedLoadShouldRecoverTheOldAof() {
     try (ScriptedMaster master =
-            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, damaged("cut short")));
-        LiveServer replica = LiveServer.start("--repl-diskless-load", "disabled", SEEN, "1024")) {
+            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("cut short")));
+        LiveServer replica = LiveServer.start("--repl-diskless-load", "disabled", EVENTS_INTERVAL, "1024")) {
       replica.client().text("SET", "old", "data");
       long end = replica.offset();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> replica.infoNumber("replication", "log_durable_offset") >= end);
       master.then(link -> {
         link.shakeHands();
         link.stay();
       });
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
       assertThat(replica.log().toLowerCase(Locale.ROOT))
           .contains("discarding the master's dataset");
       replica.kill();
@@ -402,12 +402,12 @@ class FullSyncTest {
   }
 
   @Test
-  void aCopyOfAnEmptyMasterShouldGoOnByPsync() {
+  void aFullSyncAtOffsetZeroShouldAllowALaterPartialResync() {
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
               link.shakeHands();
               link.send("+FULLRESYNC " + ID + " 0\r\n");
-              link.sendDataset(sound);
+              link.sendDataset(validRdb);
             });
         InProcessServer replica = InProcessServer.start(directory)) {
       master.then(link -> {
@@ -416,14 +416,14 @@ class FullSyncTest {
         link.stay();
       });
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
       assertThat(master.syncsAsked().get(1)).isEqualTo("PSYNC " + ID + " 1");
-      awaitSound(replica, 0);
+      awaitLoaded(replica, 0);
     }
   }
 
   @Test
-  void aReplicaWithoutALogShouldHandOnWhatItWasSent(@TempDir Path second, @TempDir Path third) {
+  void aReplicaWithoutAnAofShouldServeSubReplicas(@TempDir Path second, @TempDir Path third) {
     try (InProcessServer master = InProcessServer.start(directory);
         InProcessServer middle = InProcessServer.start(second, "--appendonly", "no");
         InProcessServer last = InProcessServer.start(third, "--appendonly", "no")) {
@@ -466,7 +466,7 @@ class FullSyncTest {
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
       // The crash loses writes made after the RDB, so a replica that has them needs a full sync.
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> {
             master.client().text("SET", "lost", "by the crash");
             return replica.offset() >= master.offset();
@@ -482,12 +482,12 @@ class FullSyncTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"swapdb", "disabled"})
-  void nobodyShouldSeeThatLittleIsLoaded(String mode) {
+  void aSmallLoadShouldNotCauseLoadingErrors(String mode) {
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
               link.shakeHands();
               link.send("+FULLRESYNC " + ID + " 1000\r\n");
-              link.sendDataset(sound);
+              link.sendDataset(validRdb);
               link.stay();
             });
         InProcessServer replica = InProcessServer.start(directory, "--repl-diskless-load", mode)) {
@@ -497,7 +497,7 @@ class FullSyncTest {
         seen = replica.client().call("GET", "new:0");
         assertThat(seen).isNotEqualTo(loadingError());
       } while (seen == null);
-      awaitSound(replica, 1000);
+      awaitLoaded(replica, 1000);
     }
   }
 
@@ -505,18 +505,18 @@ class FullSyncTest {
     return new RespError("LOADING Redis is loading the dataset in memory");
   }
 
-  private void sendSoundAfter(CountDownLatch hold, ScriptedMaster.Link link)
+  private void sendValidRdbAfter(CountDownLatch hold, ScriptedMaster.Link link)
       throws IOException, InterruptedException {
     link.shakeHands();
     hold.await();
     link.send("+FULLRESYNC " + ID + " 2000\r\n");
-    link.sendDataset(sound);
+    link.sendDataset(validRdb);
     link.stay();
   }
 
-  private static void awaitSound(Peer replica, long offset) {
+  private static void awaitLoaded(Peer replica, long offset) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() ->
             replica.infoField("replication", "master_link_status").equals("up")
                 && replica.offset() == offset);

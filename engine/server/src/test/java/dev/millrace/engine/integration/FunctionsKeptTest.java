@@ -45,7 +45,7 @@ class FunctionsKeptTest {
   }
 
   @Test
-  void librariesShouldBeInTheBaseAndInTheLogAfterIt() throws Exception {
+  void librariesShouldBeRecoveredFromTheBaseAndTheSegments() throws Exception {
     try (LiveServer server = LiveServer.start(LOGGED)) {
       load(server.client(), "gone");
       load(server.client(), "before");
@@ -75,7 +75,7 @@ class FunctionsKeptTest {
   }
 
   @Test
-  void aFileThatIsLoadedShouldReplaceWhatThereWasUnlessAskedToMerge() {
+  void debugReloadShouldReplaceLibrariesUnlessMergeIsGiven() {
     try (InProcessServer server = InProcessServer.start()) {
       RespClient client = server.client();
       load(client, "saved");
@@ -91,7 +91,7 @@ class FunctionsKeptTest {
   }
 
   @Test
-  void aStockRedisShouldGetThemByFullSyncByTheStreamAndFromTheFile(@TempDir Path directory)
+  void stockRedisShouldGetLibrariesByFullSyncStreamAndRdbFile(@TempDir Path directory)
       throws IOException {
     try (InProcessServer master = InProcessServer.start()) {
       load(master.client(), "copied");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class GroupReadStreamTest {
   @Test
-  void shouldSendTheClaimsOfReadsInsideTransactionsAndScripts(@TempDir Path directory) {
+  void shouldPropagateXreadgroupAsXclaimInTransactionsAndScripts(@TempDir Path directory) {
     try (TwinStreams twins = new TwinStreams(directory, 1)) {
       twins.talk.play(
           """

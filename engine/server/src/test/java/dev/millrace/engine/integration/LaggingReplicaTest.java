@@ -90,7 +90,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aReplicaFarBeyondTheRetentionSizeShouldResumeAfterABreakAndARestartOfItsMaster() {
+  void aReplicaLaggingPastTheRetentionSizeShouldResumeAfterAMasterRestart() {
     try (InProcessServer master = master();
         SlowLink link = SlowLink.to(master.port(), FAST);
         RealRedis replica = Followers.stock(link.port())) {
@@ -119,7 +119,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void itsPositionShouldBeGivenUpWhenTheGraceEnds() {
+  void aLaggingReplicasSegmentsShouldBeDeletedAfterTheGracePeriod() {
     try (InProcessServer master = master();
         SlowLink link = SlowLink.to(master.port(), FAST);
         RealRedis _ = Followers.stock(link.port())) {
@@ -136,7 +136,7 @@ class LaggingReplicaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"backlog", "log"})
-  void l3_aStalledReplicaShouldBeDisconnectedWhenTheVolumeNeedsItsSegments(String source)
+  void l3_aStalledReplicaShouldBeDisconnectedWhenDiskSpaceRunsOut(String source)
       throws IOException {
     try (InProcessServer master = master();
         SlowLink link = SlowLink.to(master.port(), FAST);
@@ -187,7 +187,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aReplicaShouldAttachThoughNoBaseCanBeWritten() throws IOException {
+  void aReplicaShouldSyncEvenIfNoBaseCanBeWritten() throws IOException {
     try (InProcessServer master = master()) {
       master.client().text("CONFIG", "SET", "repl-ping-replica-period", 3600);
       master.client().text("SELECT", 3);
@@ -206,7 +206,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aReplicaShouldAttachWhileWritesAndPingsAreRefusedForTheDisk() throws IOException {
+  void aReplicaShouldSyncWhileTheMasterRepliesMisconf() throws IOException {
     try (InProcessServer master = InProcessServer.start("--appendonly", "no", "--save", "900 1")) {
       master.client().text("SET", "k", "v");
       Files.createDirectories(master.directory().resolve("dump.rdb").resolve("in-the-way"));

@@ -74,7 +74,7 @@ class LargeCollectionsTest {
 
   @ParameterizedTest
   @EnumSource(Kind.class)
-  void l6_noElementAddedToALargeCollectionHoldsTheExecutor(Kind kind) {
+  void l6_addingToALargeCollectionNeverBlocksTheExecutor(Kind kind) {
     RespClient client = server.client();
     warm(client, kind);
     List<byte[]> elements = requests(kind, ELEMENTS);
@@ -96,7 +96,7 @@ class LargeCollectionsTest {
 
   @ParameterizedTest
   @EnumSource(Kind.class)
-  void l6_noCommandThatEndsALargeCollectionHoldsTheExecutor(Kind kind) {
+  void l6_deletingALargeCollectionNeverBlocksTheExecutor(Kind kind) {
     warm(server.client(), kind);
     List<byte[]> elements = requests(kind, ELEMENTS);
     for (List<String> command :

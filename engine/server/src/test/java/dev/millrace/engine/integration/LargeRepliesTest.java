@@ -43,7 +43,7 @@ class LargeRepliesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "nio"})
-  void l3_aSlowReaderShouldGetTheValueItAskedForWhateverBecomesOfTheKey(String transport) {
+  void l3_aSlowReaderShouldGetTheOriginalValueIfTheKeyChanges(String transport) {
     try (InProcessServer server =
             InProcessServer.start(
                 "--appendonly",
@@ -63,7 +63,7 @@ class LargeRepliesTest {
   }
 
   @Test
-  void l3_aSlowReaderShouldGetTheValueItAskedForThoughAMastersDatasetTakesOver() {
+  void l3_aSlowReaderShouldGetTheOriginalValueAcrossAFullSync() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer server = InProcessServer.start();
         RespClient writer = RespClient.connect(server.port())) {

@@ -36,7 +36,7 @@ class LaterDifferentialTest {
   private static final String[] SMALL_NODES = {"--stream-node-max-entries", "5"};
 
   @Test
-  void shouldAgreeWithRedis8AndBeFollowedByRedis7() {
+  void shouldMatchRedis8AndReplicateToRedis7() {
     try (RealRedis oldReplica = RealRedis.start(SMALL_NODES)) {
       compare((ours, theirs) -> sendToBoth("later-commands.txt", ours, theirs), oldReplica);
     }
@@ -48,7 +48,7 @@ class LaterDifferentialTest {
   }
 
   @Test
-  void shouldAgreeWithRedis8OnStreamsAndBeFollowedByRedis7() {
+  void streamsShouldMatchRedis8AndReplicateToRedis7() {
     try (RealRedis oldReplica = RealRedis.start(SMALL_NODES)) {
       compare(LaterDifferentialTest::sendStreamCommands, oldReplica);
     }

@@ -28,7 +28,7 @@ class LaterInfoTest {
   }
 
   @Test
-  void shouldTellActiveExpiryFromExpiryOnAccess() {
+  void shouldCountActiveAndLazyExpirySeparately() {
     run("DEBUG SET-ACTIVE-EXPIRE 0");
     run("HSETEX h EX 1000 FIELDS 1 lasting v");
     run("HSETEX h PX 1 FIELDS 3 met v a v b v");
@@ -94,7 +94,7 @@ class LaterInfoTest {
   }
 
   @Test
-  void shouldNameListenersAndTheReasonOfAPause() {
+  void shouldReportListenersAndThePauseReason() {
     assertThat(server.infoField("server", "listener0"))
         .startsWith("name=tcp,bind=")
         .endsWith(",port=" + server.port());

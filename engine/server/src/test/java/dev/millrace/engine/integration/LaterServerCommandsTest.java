@@ -60,7 +60,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void oldCommandsShouldHaveTheirLaterDeclarations() {
+  void existingCommandsShouldReportTheirNewerMetadata() {
     assertThat(run("COMMAND INFO blpop wait")).doesNotContain("noscript");
     assertThat(run("COMMAND INFO cluster|slots")).contains("loading");
     assertThat(run("COMMAND INFO scan")).contains("response_policy:special");
@@ -150,7 +150,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void everyCommandWithAKeyCountShouldTellClusterClientsThatItsKeysMove() {
+  void everyCommandWithNumkeysShouldHaveTheMovablekeysFlag() {
     assertThat((List<?>) client.call("COMMAND"))
         .map(RespClient::render)
         .filteredOn(command -> command.contains("keynum"))
@@ -180,7 +180,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void redis70ShouldLackAllOfThis() {
+  void redis70ModeShouldHideNewerCommandsAndFields() {
     try (InProcessServer old = InProcessServer.start()) {
       RespClient asking = old.client();
       assertThat(asking.text("CLIENT", "INFO")).doesNotContain("watch=", "tot-cmds=");
@@ -202,7 +202,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void aUserFromValkeysFileShouldBeNamedInDenials() {
+  void shouldLoadAValkeyAclFileAndNameTheUserInNopermErrors() {
     assertThat(run("AUTH app secret")).isEqualTo("OK");
 
     assertThat(run("SET a 1"))
@@ -215,7 +215,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void aclRulesMayNameAbsentCommandsButNoMistypedOne() {
+  void aclRulesShouldAcceptUnimplementedCommandsButRejectTypos() {
     assertThat(run("ACL SETUSER app +ft.config|get -vadd -ts.add")).isEqualTo("OK");
     assertThat(run("ACL SETUSER app -flushal")).contains("Unknown command");
   }
@@ -247,7 +247,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void scriptsShouldHaveValkeysTableTheClockAndCommandsThatWouldBlock() {
+  void scriptsShouldSupportTheServerTableOsClockAndBlockingCommands() {
     String source =
         "return {type(os.clock()), server.call('blpop', 'none', 0), server.call('wait', 1, 0)}";
     client.call(
@@ -261,7 +261,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void commandsOfAbsentFeaturesShouldBeRefusedByName() {
+  void errorsForUnimplementedCommandsShouldNameTheFeature() {
     assertThat(run("TS.ADD k 1 1")).contains("ERR unknown command 'TS.ADD'", "time series");
     assertThat(run("vadd k")).contains("vector sets");
     assertThat(run("ARSET k 0 v")).contains("arrays");
@@ -281,7 +281,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void laterDirectivesShouldBeSetAtRunTime() {
+  void newerDirectivesShouldBeSettableAtRuntime() {
     assertThat(
             run(
                 "CONFIG SET primaryuser u availability-zone z1 slowlog-entry-max-argc 2 commandlog-execution-slower-than 0"))

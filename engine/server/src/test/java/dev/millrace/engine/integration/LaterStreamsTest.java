@@ -50,7 +50,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void aRedis70ReplicaAndARestartShouldHoldWhatTheMasterHolds() {
+  void streamsShouldReplicateToRedis70AndSurviveARestart() {
     try (RealRedis replica = Followers.stock(server.port())) {
       Followers.awaitLink(replica);
       StreamLoad load = new StreamLoad(1);
@@ -70,7 +70,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void ackedShouldSpareEntriesThatArePendingOrUnread() {
+  void theAckedOptionShouldNotDeletePendingOrUnreadEntries() {
     deliverThreeOfFour();
     run("XACK s g 2");
 
@@ -84,7 +84,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void aReleasedEntryShouldBeClaimedFirstWhateverTheIdleTime() {
+  void anXnackedEntryShouldBeClaimedFirstRegardlessOfIdleTime() {
     deliverThreeOfFour();
 
     assertThat(run("XNACK s g FAIL IDS 2 2 9")).isEqualTo("1");
@@ -96,7 +96,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void releasesShouldKeepTheirOrderAndDeletedEntriesOnAPromotedReplicaAndAfterARestart() {
+  void xnackOrderAndDeletedPendingEntriesShouldSurviveFailoverAndRestart() {
     deliverThreeOfFour();
     run("XREADGROUP GROUP g c STREAMS s >");
     run("XDEL s 2");
@@ -153,7 +153,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void aLastIdBelowADeletedEntryShouldBeTakenFromAMasterAndFromTheAof() {
+  void xsetidBelowADeletedEntryShouldBeAcceptedFromAMasterOrTheAof() {
     try (InProcessServer master = InProcessServer.start("--redis-version", "7.0")) {
       server.follow(master.port());
       Followers.awaitLink(server);
@@ -232,7 +232,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void aDuplicateShouldBeRecognizedAfterDumpAndRestoreWhichRedis70StillAccepts() {
+  void idempotencyStateShouldSurviveRestoreAndStayLoadableByRedis70() {
     run("XADD s 1 a 0");
     run("XCFGSET s IDMP-DURATION 86400 IDMP-MAXSIZE 7");
     String named = run("XADD s IDMP p one * a 1");
@@ -254,7 +254,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void anIdempotentIdShouldBeForgottenAfterItsDuration() {
+  void anIdempotencyIdShouldExpireAfterItsDuration() {
     run("XADD s 1 a 0");
     run("XIDMPRECORD s p old 1-0");
 

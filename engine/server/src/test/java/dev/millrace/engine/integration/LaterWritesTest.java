@@ -15,7 +15,7 @@ class LaterWritesTest {
 
   @Test
   @Tag("long")
-  void l5_theyShouldAgreeInALongRun() throws Exception {
+  void l5_masterReplicasAndRestartShouldAgreeInALongRun() throws Exception {
     new LaterWrites(DifferentialTest.SEED + 1).run(100, true);
   }
 }

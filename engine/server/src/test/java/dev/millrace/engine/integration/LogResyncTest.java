@@ -37,7 +37,7 @@ class LogResyncTest {
   };
 
   @Test
-  void shouldContinueFromTheLogWhileWritersGoOn() {
+  void shouldResyncFromTheAofUnderWriteLoad() {
     try (InProcessServer master = InProcessServer.start(SMALL);
         RealRedis replica = Followers.stock(master.port())) {
       Traffic.set(master.port(), "old", 1000, 1000, MEGABYTE);
@@ -66,7 +66,7 @@ class LogResyncTest {
   }
 
   @Test
-  void shouldContinueFromTheLogAfterTheMasterWasShutDownMeanwhile() {
+  void shouldResyncFromTheAofAfterAMasterRestart() {
     try (InProcessServer master = InProcessServer.start(SMALL);
         RealRedis replica = Followers.stock(master.port())) {
       Traffic.set(master.port(), "old", 500, 1000, MEGABYTE);
@@ -94,7 +94,7 @@ class LogResyncTest {
   }
 
   @Test
-  void l5_shouldContinueUnderANewIdAfterTheMasterWasKilledMeanwhile() {
+  void l5_shouldPartiallyResyncUnderANewIdAfterAMasterCrash() {
     try (LiveServer master = LiveServer.start(SMALL);
         RealRedis replica = Followers.stock(master.port())) {
       Traffic.set(master.port(), "old", 500, 1000, MEGABYTE);
@@ -128,7 +128,7 @@ class LogResyncTest {
 
   @Test
   @Tag("long")
-  void l5_aReplicaAheadOfWhatTheMasterRecoveredShouldBeCopiedWhole() throws Exception {
+  void l5_aReplicaAheadOfTheRecoveredMasterShouldGetAFullSync() throws Exception {
     // Without fsync the ledger promises nothing about the tail, as after a power cut.
     try (LiveServer master = LiveServer.start("--appendfsync", "no");
         RealRedis ahead = Followers.stock(master.port());
@@ -145,7 +145,7 @@ class LogResyncTest {
       long offset = master.offset();
       await().until(() -> master.infoNumber("replication", "log_written_offset") >= offset);
       master.kill();
-      cutTail(master.logDirectory(), "on the master only".length());
+      truncateTail(master.logDirectory(), "on the master only".length());
 
       master.restart();
 
@@ -166,7 +166,7 @@ class LogResyncTest {
 
   @Test
   @Tag("long")
-  void l7_aSlowReplicaShouldReadFilesAndNeitherBeDroppedNorCostMemory() throws Exception {
+  void l7_aSlowReplicaShouldBeServedFromDiskWithoutDisconnectOrMemoryGrowth() throws Exception {
     long burst = 96 * MEGABYTE;
     int valueBytes = 32 * 1024;
     try (LiveServer master = LiveServer.startWithResidentHeap(192, SMALL);
@@ -206,7 +206,7 @@ class LogResyncTest {
     }
   }
 
-  private static void cutTail(Path logDirectory, int bytes) throws IOException {
+  private static void truncateTail(Path logDirectory, int bytes) throws IOException {
     Path last = Segments.of(logDirectory).getLast();
     try (RandomAccessFile file = new RandomAccessFile(last.toFile(), "rw")) {
       file.setLength(file.length() - bytes);

@@ -32,7 +32,7 @@ class LongAbsenceTest {
   private static final int ROUNDS = 5;
 
   @Test
-  void shouldSendAHundredMegabytesFromTheLogWithoutStallingTheWriters() throws Exception {
+  void shouldSendAHundredMegabytesFromTheAofWithoutStallingWriters() throws Exception {
     String processors = Signals.processors();
     List<String> ends = List.of(processors.split("[-,]"));
     long here = ProcessHandle.current().pid();
@@ -75,7 +75,7 @@ class LongAbsenceTest {
   }
 
   @Test
-  void shouldSendAHundredMegabytesFromTheLogAfterTheMasterRestartedMeanwhile() throws Exception {
+  void shouldSendAHundredMegabytesFromTheAofAfterMasterRestarts() throws Exception {
     try (LiveServer master =
         LiveServer.startLean("--repl-backlog-size", "1mb", "--aof-segment-size", "16mb")) {
       Traffic.set(master.port(), "key", KEYS, VALUE_BYTES, DATASET_BYTES);

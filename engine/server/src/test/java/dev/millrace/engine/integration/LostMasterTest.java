@@ -47,14 +47,14 @@ class LostMasterTest {
 
   @Test
   @Tag("long")
-  void itsReplicaShouldFollowItIntoEmptinessAsInRedis() {
+  void theReplicaShouldSyncTheEmptyDatasetAsInRedis() {
     loseData();
 
     await().atMost(Followers.PATIENCE).until(() -> keys().equals("0"));
   }
 
   @Test
-  void itsReplicaShouldKeepItsDataWhileASentinelWatchesThatReplacesSuchAMaster() {
+  void theReplicaShouldKeepItsDataWhileASentinelGuardIsActive() {
     try (RespClient sentinel = RespClient.connect(replica.port())) {
       sentinel.text("MILLRACE", "GUARD", "60000");
       loseData();
@@ -73,7 +73,7 @@ class LostMasterTest {
 
   @Test
   @Tag("long")
-  void itsReplicaShouldNotWaitForASentinelThatIsGoneOrTakesTooLong() {
+  void theReplicaShouldSyncOnceTheSentinelGuardTimesOut() {
     try (RespClient sentinel = RespClient.connect(replica.port())) {
       sentinel.text("MILLRACE", "GUARD", "1500");
       loseData();

@@ -45,7 +45,7 @@ class ManyReturnsTest {
   }
 
   @Test
-  void thoseBeyondTheTransferThreadsShouldWaitAndAllContinueFromTheLog() {
+  void replicasShouldQueueForTransferThreadsAndAllResyncFromTheAof() {
     List<RespClient> replicas = new ArrayList<>();
     try (InProcessServer master =
         InProcessServer.start(

@@ -23,7 +23,7 @@ class MasterByNameTest {
   @TempDir private Path directory;
 
   @Test
-  void aReplicaShouldFindItsMasterWhereItHasMovedTo() throws IOException {
+  void aReplicaShouldResolveItsMastersNameAgainOnReconnect() throws IOException {
     Path hosts = directory.resolve("hosts");
     Files.writeString(hosts, "127.0.0.1 db.example\n");
     try (ServerSocket before = listen("127.0.0.1", 0);

@@ -41,7 +41,7 @@ class MasterRestartTest {
 
   @Test
   @Tag("long")
-  void l5_whoWasLevelShouldContinueWhateverNumberOfOrderlyStartsItMissed() throws IOException {
+  void l5_aReplicaShouldPartiallyResyncAfterMissingSeveralCleanRestarts() throws IOException {
     try (RealRedis stock = stock()) {
       try (InProcessServer master = master();
           InProcessServer away = start("away", FOLLOWS)) {
@@ -66,7 +66,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void l5_aMasterPutBackToABackupShouldNotBeContinuedByWhoHadGoneFurther() throws IOException {
+  void l5_aMasterRestoredFromBackupShouldRefusePsyncFromNewerReplicas() throws IOException {
     Path log = parent.resolve("master").resolve("appendonlydir");
     Path backup = parent.resolve("backup");
     try (RealRedis stock = stock()) {
@@ -96,7 +96,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void l5_aReplicaThatWasAMasterForAWhileShouldNotContinueAsIfItHadNotBeen() throws IOException {
+  void l5_aReplicaThatTookWritesAsAMasterShouldNotSilentlyDiverge() throws IOException {
     try (InProcessServer master = master()) {
       try (InProcessServer replica = start("replica", FOLLOWS)) {
         master.client().text("SET", "k", "v");
@@ -114,7 +114,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void anOldMasterThatOnlyHeardMessagesShouldFollowTheNewOneWithoutAFullSync() throws IOException {
+  void anOldMasterThatOnlyGotPublishCommandsShouldRejoinWithoutAFullSync() throws IOException {
     try (RealRedis promoted = stock()) {
       try (InProcessServer master = master()) {
         master.client().text("SET", "k", "v");

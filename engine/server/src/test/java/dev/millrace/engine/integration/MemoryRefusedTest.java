@@ -25,7 +25,7 @@ class MemoryRefusedTest {
       "OOM the operating system refused to allocate memory for this command.";
 
   @Test
-  void shouldRefuseACommandThatTheSystemHasNoMemoryForAndServeTheOthers() throws IOException {
+  void shouldReplyOomWhenAllocationFailsAndKeepServing() throws IOException {
     try (LiveServer server = LiveServer.start("--save", "")) {
       RespClient client = server.client();
       client.text("SET", "small", "1");

@@ -74,7 +74,7 @@ class MigrateTest {
   }
 
   @Test
-  void shouldCopyAndReplaceAsTold() {
+  void shouldHonorTheCopyAndReplaceOptions() {
     redis.client().call("SET", "string", "other");
     assertThat(client.wire("MIGRATE", "127.0.0.1", port, "string", "0", "5000"))
         .isEqualTo(
@@ -87,7 +87,7 @@ class MigrateTest {
   }
 
   @Test
-  void shouldKeepTheKeyWhenTheOtherServerDoesNotTakeIt() {
+  void shouldKeepTheKeyWhenMigrationFails() {
     String nobody = "1"; // a port nobody listens on
     assertThat(client.wire("MIGRATE", "127.0.0.1", nobody, "string", "0", "500"))
         .isEqualTo("-IOERR error or timeout writing to target instance\r\n");
@@ -107,7 +107,7 @@ class MigrateTest {
   }
 
   @Test
-  void shouldBeGoneAfterARestartToo() {
+  void aMigratedKeyShouldStayDeletedAfterARestart() {
     client.call("MIGRATE", "127.0.0.1", port, "string", "0", "5000");
     millrace.close();
     millrace = InProcessServer.start(directory);
@@ -127,7 +127,7 @@ class MigrateTest {
   }
 
   @Test
-  void shouldMakeEveryWayOfChangingAMigratingKeyWaitAndServeOtherKeys() throws Exception {
+  void shouldBlockAllWritesToAMigratingKeyButServeOtherKeys() throws Exception {
     List<List<String>> writes =
         List.of(
             List.of("RPUSH", "list", "direct"),

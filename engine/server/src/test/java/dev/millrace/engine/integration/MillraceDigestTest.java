@@ -47,7 +47,7 @@ class MillraceDigestTest {
   @TempDir Path directory;
 
   @Test
-  void shouldComputeWhatDebugDigestDoesHereAndInRedis() {
+  void shouldMatchDebugDigestOfMillraceAndRedis() {
     try (InProcessServer ours = InProcessServer.start(directory);
         RealRedis redis = RealRedis.start("--enable-debug-command", "yes")) {
       assertThat(digest(ours.client()).get("digest")).isEqualTo("0".repeat(40));
@@ -70,7 +70,7 @@ class MillraceDigestTest {
   }
 
   @Test
-  void shouldBeTheSameOnMasterAndReplicaAtAnOffsetToComeWhileWritesGoOn() throws Exception {
+  void shouldMatchOnMasterAndReplicaAtAFutureOffsetUnderWriteLoad() throws Exception {
     try (InProcessServer master = InProcessServer.start(Files.createDirectory(in("master")));
         InProcessServer replica =
             InProcessServer.start(
@@ -142,7 +142,7 @@ class MillraceDigestTest {
         "XADD k 1-1 f v | XGROUP CREATE k g 0 | XGROUP CREATE k g 1-1",
         "XADD k 1-1 f v | XSETID k 5-0 | XSETID k 6-0"
       })
-  void shouldTellApartWhatTheDigestOfAllDoesNot(String first, String here, String there)
+  void partDigestsShouldDetectDifferencesThatTheOverallDigestIgnores(String first, String here, String there)
       throws Exception {
     try (InProcessServer one = InProcessServer.start(Files.createDirectory(in("one")));
         InProcessServer other = InProcessServer.start(Files.createDirectory(in("other")))) {
@@ -164,7 +164,7 @@ class MillraceDigestTest {
   }
 
   @Test
-  void shouldSayWhatItCannotDo() {
+  void shouldRejectInvalidRequests() {
     try (InProcessServer server = InProcessServer.start(directory)) {
       RespClient client = server.client();
       client.text("SET", "a", "b");

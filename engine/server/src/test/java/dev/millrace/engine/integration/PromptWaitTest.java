@@ -23,10 +23,10 @@ class PromptWaitTest {
   private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** Time for the server to notice the write rate, which it samples every 100 ms. */
-  private static final long SEEN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+  private static final long RAMP_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
   @Test
-  void waitShouldTakeNoLongerWhileMuchIsWritten() {
+  void waitShouldNotBeSlowerUnderHeavyWrites() {
     try (InProcessServer master = InProcessServer.start();
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitEqual(master, replica);
@@ -42,7 +42,7 @@ class PromptWaitTest {
 
   private static long medianNanos(RespClient client, String value) {
     long start = System.nanoTime();
-    while (System.nanoTime() - start < SEEN_NANOS) {
+    while (System.nanoTime() - start < RAMP_UP_NANOS) {
       setAndWait(client, value);
     }
     long[] nanos = new long[WAITS];

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RdbChannelTest {
   private static final String ID = "b".repeat(40);
   private static final long OFFSET = 5000;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static byte[] dataset;
 
   @TempDir Path directory;
@@ -51,7 +51,7 @@ class RdbChannelTest {
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
   @Tag("long")
-  void twoMillracesShouldSyncByTwoConnectionsWhileWritersGoOn(String appendonly) {
+  void twoMillraceServersShouldSyncOverAnRdbChannelUnderWriteLoad(String appendonly) {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica =
             InProcessServer.start(
@@ -63,18 +63,18 @@ class RdbChannelTest {
         master.client().text("CONFIG", "SET", "requirepass", "secret");
         replica.follow(master.port());
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(
                 () -> master.info("replication").toString().contains("state=send_bulk_and_stream"));
         assertThat(master.infoNumber("replication", "connected_slaves")).isEqualTo(1);
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(() ->
                 replica.info("replication").containsKey("master_sync_stream_ahead_bytes")
                     && replica.infoNumber("replication", "master_sync_stream_ahead_bytes") > 0);
-        await().atMost(PATIENCE).until(() -> isUp(replica));
+        await().atMost(TIMEOUT).until(() -> isUp(replica));
         long atSync = writer.acknowledged();
-        await().atMost(PATIENCE).until(() -> writer.acknowledged() > atSync + 100);
+        await().atMost(TIMEOUT).until(() -> writer.acknowledged() > atSync + 100);
         writer.end();
       }
       Followers.awaitEqual(master, replica);
@@ -93,7 +93,7 @@ class RdbChannelTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"master", "replica"})
-  void eitherSideShouldBeAbleToRefuseIt(String side) {
+  void eitherSideShouldBeAbleToDisableTheRdbChannel(String side) {
     String[] no = {"--repl-rdb-channel", "no"};
     String[] yes = {};
     try (InProcessServer master = InProcessServer.start(side.equals("master") ? no : yes);
@@ -108,7 +108,7 @@ class RdbChannelTest {
   }
 
   @Test
-  void l1_theStreamShouldBeginOnTheFirstConnectionWhereTheDatasetEnds() {
+  void l1_theMainChannelShouldStreamFromTheSnapshotOffset() {
     try (InProcessServer master = InProcessServer.start();
         RespClient first = RespClient.connect(master.port())) {
       master.client().text("SET", "before", "v");
@@ -143,13 +143,13 @@ class RdbChannelTest {
       }
       first.send("REPLCONF", "ACK", Long.toString(master.offset()));
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> master.info("replication").toString().contains("state=online"));
     }
   }
 
   @Test
-  void aReplicaWhoseSecondConnectionIsLostShouldBeDisconnected() {
+  void aReplicaShouldBeDisconnectedWhenItsRdbChannelCloses() {
     try (InProcessServer master = InProcessServer.start();
         RespClient first = RespClient.connect(master.port());
         RespClient late = RespClient.connect(master.port())) {
@@ -159,7 +159,7 @@ class RdbChannelTest {
         second.text("REPLCONF", "rdb-channel", "1", "main-ch-client-id", id);
       }
       // The RDB channel closed before requesting the RDB; the master drops the main channel.
-      await().atMost(PATIENCE).until(() -> first.isAtEnd());
+      await().atMost(TIMEOUT).until(() -> first.isAtEnd());
       assertThat(RespClient.render(late.call("REPLCONF", "main-ch-client-id", id)))
           .contains("Unrecognized RDB client id");
       assertThat(master.infoNumber("replication", "connected_slaves")).isZero();
@@ -167,7 +167,7 @@ class RdbChannelTest {
   }
 
   @Test
-  void whatComesWhileTheDatasetIsLoadedShouldBeAppliedAfterIt() {
+  void commandsReceivedDuringTheRdbLoadShouldBeAppliedAfterwards() {
     CountDownLatch hold = new CountDownLatch(1);
     AtomicLong sent = new AtomicLong();
     try (ScriptedMaster master = ScriptedMaster.start(streaming(sent, 200_000), base(hold));
@@ -176,7 +176,7 @@ class RdbChannelTest {
       replica.follow(master.port());
       // The replica stops reading at the buffer limit; the rest stays on the master.
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() ->
               replica.info("replication").containsKey("master_sync_stream_ahead_bytes")
                   && replica.infoNumber("replication", "master_sync_stream_ahead_bytes")
@@ -186,7 +186,7 @@ class RdbChannelTest {
       assertThat(replica.infoField("replication", "master_link_status")).isEqualTo("down");
       hold.countDown();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> isUp(replica) && replica.client().text("GET", "counter").equals("200100"));
       assertThat(replica.offset()).isEqualTo(OFFSET + sent.get());
       assertThat(replica.client().text("GET", "base")).isEqualTo("0");
@@ -201,7 +201,7 @@ class RdbChannelTest {
   }
 
   @Test
-  void aFirstConnectionLostWhileTheDatasetIsLoadedShouldCostNoSecondFullSync() {
+  void losingTheMainChannelDuringTheLoadShouldNotCauseAnotherFullSync() {
     CountDownLatch hold = new CountDownLatch(1);
     try (ScriptedMaster master =
             ScriptedMaster.start(
@@ -219,18 +219,18 @@ class RdbChannelTest {
                 });
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());
-      await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
       hold.countDown();
-      await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 3);
+      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 3);
       assertThat(master.syncsAsked().get(2)).isEqualTo("PSYNC " + ID + " " + (OFFSET + 27 + 1));
-      await().atMost(PATIENCE).until(() -> isUp(replica));
+      await().atMost(TIMEOUT).until(() -> isUp(replica));
       assertThat(replica.client().text("GET", "counter")).isEqualTo("101");
       assertThat(replica.offset()).isEqualTo(OFFSET + 27);
     }
   }
 
   @Test
-  void aSecondConnectionThatBreaksShouldBeginTheSyncAnew() {
+  void losingTheRdbChannelShouldRestartTheSync() {
     CountDownLatch open = new CountDownLatch(0);
     AtomicLong sent = new AtomicLong();
     try (ScriptedMaster master =
@@ -246,7 +246,7 @@ class RdbChannelTest {
       replica.client().text("SET", "old", "data");
       replica.follow(master.port());
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> replica.offset() == OFFSET + sent.get() && isUp(replica));
       assertThat(replica.client().text("GET", "counter")).isEqualTo("110");
       assertThat(replica.client().text("EXISTS", "old")).isEqualTo("0");

@@ -81,7 +81,7 @@ class RdbExchangeTest {
   }
 
   @Test
-  void bothShouldReadTheFormsOfOlderVersionsAlike() throws Exception {
+  void shouldLoadLegacyEncodingsAsRedisDoes() throws Exception {
     ByteArrayOutputStream rdb = new ByteArrayOutputStream();
     rdb.writeBytes("REDIS0009".getBytes(StandardCharsets.US_ASCII));
     rdb.writeBytes(hex("fe00"));

@@ -82,7 +82,7 @@ class RedissonTest {
   }
 
   @Test
-  void aLockShouldKeepAllButOneOut() throws Exception {
+  void aLockShouldProvideMutualExclusion() throws Exception {
     RedissonClient one = start(0);
     RedissonClient other = connect(servers.getFirst());
     RAtomicLong inside = one.getAtomicLong("inside");
@@ -116,7 +116,7 @@ class RedissonTest {
   }
 
   @Test
-  void aLockShouldBeReentrantAndEndWithItsLease() throws Exception {
+  void aLockShouldBeReentrantAndExpireWithItsLease() throws Exception {
     RedissonClient one = start(0);
     RedissonClient other = connect(servers.getFirst());
     RLock lock = one.getLock("lock");
@@ -131,7 +131,7 @@ class RedissonTest {
   }
 
   @Test
-  void aRedLockShouldHoldWhileMostServersLive() throws Exception {
+  void aRedLockAcrossFiveServersShouldBeExclusive() throws Exception {
     List<RedissonClient> all = new ArrayList<>();
     for (int i = 0; i < SERVERS; i++) {
       all.add(start(i));

@@ -55,7 +55,7 @@ class RejoinTest {
     }
   }
 
-  private static List<Path> cuts(LiveServer server) throws IOException {
+  private static List<Path> discardedTailFiles(LiveServer server) throws IOException {
     try (Stream<Path> files = Files.list(server.logDirectory())) {
       return files
           .filter(file -> String.valueOf(file.getFileName()).startsWith("cut-"))
@@ -67,7 +67,7 @@ class RejoinTest {
   @ParameterizedTest
   @CsvSource({"redis,killed", "redis,told", "millrace,killed", "millrace,told"})
   @Tag("long")
-  void l5_anOldMasterAheadOfItsSuccessorShouldContinueFromWhereTheyParted(String kind, String how)
+  void l5_aFormerMasterShouldRollBackToTheDivergencePointAndPartiallyResync(String kind, String how)
       throws Exception {
     try (LiveServer old = LiveServer.start("--appendonly", "yes");
         SlowLink link = SlowLink.to(old.port(), FAST);
@@ -96,10 +96,10 @@ class RejoinTest {
       assertThat(old.client().text("GET", "lost:1")).isEqualTo("(nil)");
       assertThat(old.infoNumber("replication", "last_rollback_bytes_given_up")).isPositive();
 
-      List<Path> cuts = cuts(old);
-      assertThat(cuts).hasSize(1);
+      List<Path> discardedTailFiles = discardedTailFiles(old);
+      assertThat(discardedTailFiles).hasSize(1);
       // The master may have emitted another SELECT after its replica disconnected.
-      String kept = Files.readString(cuts.getFirst(), StandardCharsets.ISO_8859_1);
+      String kept = Files.readString(discardedTailFiles.getFirst(), StandardCharsets.ISO_8859_1);
       assertThat(kept.replace("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "")).isEqualTo(lost(3));
 
       write(next, "after", KEYS);
@@ -108,7 +108,7 @@ class RejoinTest {
       old.restart("--replicaof", "127.0.0.1", Integer.toString(next.port()));
       Followers.awaitEqual(next, old);
       assertThat(next.infoNumber("stats", "sync_full")).isEqualTo(fullSyncs);
-      assertThat(cuts(old)).isEqualTo(cuts);
+      assertThat(discardedTailFiles(old)).isEqualTo(discardedTailFiles);
     }
   }
 
@@ -123,7 +123,7 @@ class RejoinTest {
   }
 
   @Test
-  void everythingInTheDatasetShouldBeAsItWasAtTheFork() {
+  void rollbackShouldRestoreAllDataTypesAndFunctions() {
     try (InProcessServer old = InProcessServer.start("--appendonly", "yes");
         SlowLink link = SlowLink.to(old.port(), FAST);
         InProcessServer next = InProcessServer.start()) {
@@ -170,7 +170,7 @@ class RejoinTest {
   }
 
   @Test
-  void whoSleptThroughSeveralFailoversShouldFindItsForkByAllIdsOfTheMaster() {
+  void shouldFindTheDivergencePointAfterMissingSeveralFailovers() {
     try (InProcessServer first = InProcessServer.start("--appendonly", "yes");
         SlowLink link = SlowLink.to(first.port(), FAST);
         InProcessServer second = InProcessServer.start();
@@ -213,7 +213,7 @@ class RejoinTest {
   @ParameterizedTest
   @CsvSource({"1gb,0,", "0,1,no base from before the divergence point is retained"})
   @Tag("long")
-  void aYoungBaseShouldNotKeepAServerFromGoingBack(String retention, long copies, String reason) {
+  void aRewriteAfterDivergenceShouldNotPreventRollback(String retention, long copies, String reason) {
     try (LiveServer old =
             LiveServer.start("--appendonly", "yes", "--aof-retention-size", retention);
         SlowLink link = SlowLink.to(old.port(), FAST);
@@ -239,7 +239,7 @@ class RejoinTest {
   }
 
   @Test
-  void aMasterThatRefusesToTellShouldBeCopiedAsEver() {
+  void shouldFallBackToAFullSyncIfTheMasterDeniesInfo() {
     try (LiveServer old =
             LiveServer.start(
                 "--appendonly", "yes", "--masteruser", "replica", "--masterauth", "secret");
@@ -259,7 +259,7 @@ class RejoinTest {
   @ParameterizedTest
   @CsvSource({"disabled,LOADING", "swapdb,'4'"})
   @Tag("long")
-  void onTheWayBackClientsShouldReadWhatTheDirectivesSay(String load, String read) {
+  void readsDuringRollbackShouldRespectReplDisklessLoad(String load, String read) {
     try (InProcessServer old =
             InProcessServer.start(
                 "--repl-diskless-load", load, "--loading-process-events-interval-bytes", "1024");
@@ -279,7 +279,7 @@ class RejoinTest {
 
   @Test
   @Tag("long")
-  void onTheWayBackItShouldObeyWhoeverMakesItAMasterAgain() {
+  void promotionShouldCancelARollbackInProgress() {
     try (LiveServer old = LiveServer.start("--appendonly", "yes");
         SlowLink link = SlowLink.to(old.port(), FAST);
         InProcessServer next = InProcessServer.start()) {

@@ -34,7 +34,7 @@ class ReplicaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
-  void shouldCopyAndFollowAStockMaster(String diskless) {
+  void shouldSyncAndReplicateFromAStockMaster(String diskless) {
     try (RealRedis master =
             RealRedis.start(
                 "--repl-diskless-sync", diskless,
@@ -61,7 +61,7 @@ class ReplicaTest {
   }
 
   @Test
-  void shouldNotTakeTheCommandsOfItsMasterForSlowOnes() {
+  void fastReplicatedCommandsShouldNotAppearInTheSlowLog() {
     try (RealRedis master = RealRedis.start(DEBUG);
         InProcessServer replica = InProcessServer.start()) {
       replica.client().text("CONFIG", "SET", "slowlog-log-slower-than", 20_000_000);
@@ -75,7 +75,7 @@ class ReplicaTest {
   }
 
   @Test
-  void shouldSignInAtItsMasterWithAPasswordOfAnyBytes() {
+  void shouldAuthenticateToItsMasterWithABinaryPassword() {
     byte[] password = {'a', 0, 'b', (byte) 0xff};
     try (LiveServer replica = LiveServer.start();
         InProcessServer master = InProcessServer.start()) {
@@ -90,7 +90,7 @@ class ReplicaTest {
   }
 
   @Test
-  void shouldAnswerItsClientsAsAReplicaDoes() {
+  void shouldServeClientsAsAReadOnlyReplica() {
     try (RealRedis master = RealRedis.start(DEBUG);
         InProcessServer replica = InProcessServer.start()) {
       master.client().text("SET", "k", "v");
@@ -129,7 +129,7 @@ class ReplicaTest {
 
   @Test
   @Tag("long")
-  void shouldDeleteByItselfOnlyWhatItsOwnClientsLetExpire() {
+  void aWritableReplicaShouldExpireOnlyLocallyWrittenKeys() {
     try (RealRedis master = RealRedis.start(DEBUG);
         InProcessServer replica = InProcessServer.start("--replica-read-only", "no")) {
       replica.follow(master.port());
@@ -152,7 +152,7 @@ class ReplicaTest {
   }
 
   @Test
-  void shouldTellOfCommandsThatFailHereAndWentWellThere() {
+  void shouldReportReplicatedCommandsThatFail() {
     try (RealRedis master = RealRedis.start(DEBUG);
         LiveServer replica = LiveServer.start()) {
       replica.follow(master.port());
@@ -188,7 +188,7 @@ class ReplicaTest {
   @ParameterizedTest
   @ValueSource(strings = {"0", "60"})
   @Tag("long")
-  void shouldFollowNoFurtherThanToACommandItDoesNotKnow(String delay, @TempDir Path directory) {
+  void shouldStopReplicatingAtAnUnknownCommand(String delay, @TempDir Path directory) {
     String passedOver =
         "*6\r\n$7\r\nCLUSTER\r\n$7\r\nSETSLOT\r\n$1\r\n1\r\n$4\r\nNODE\r\n$1\r\nx\r\n$1\r\ny\r\n";
     String known = passedOver + "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n";
@@ -236,7 +236,7 @@ class ReplicaTest {
 
   @Test
   @Tag("long")
-  void shouldTakeALongCommandInTheTimeOfItsLength() {
+  void shouldReceiveAHugeCommandInLinearTime() {
     try (RealRedis master = RealRedis.start(DEBUG);
         InProcessServer replica = InProcessServer.start()) {
       replica.follow(master.port());
@@ -249,7 +249,7 @@ class ReplicaTest {
   }
 
   @Test
-  void monitorShouldShowWhatTheMasterSends() {
+  void monitorShouldShowReplicatedCommands() {
     try (RealRedis master = RealRedis.start(DEBUG);
         InProcessServer replica = InProcessServer.start();
         RespClient monitor = RespClient.connect(replica.port())) {
@@ -268,7 +268,7 @@ class ReplicaTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void shouldGoOnByPsyncAfterItsOwnRestart(boolean clean) {
+  void shouldPartiallyResyncAfterAReplicaRestart(boolean clean) {
     try (RealRedis master = RealRedis.start(DEBUG);
         LiveServer replica =
             LiveServer.start(
@@ -297,7 +297,7 @@ class ReplicaTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("long")
-  void shouldGoOnByPsyncHoweverOftenItRestartsWhileItsMasterIsOutOfReach(boolean clean) {
+  void shouldPartiallyResyncAfterRepeatedRestartsWithTheMasterUnreachable(boolean clean) {
     try (RealRedis master = RealRedis.start(DEBUG);
         LiveServer replica = LiveServer.start("--replicaof", "127.0.0.1 " + master.port())) {
       master.client().text("SET", "before", "1");
@@ -320,7 +320,7 @@ class ReplicaTest {
   }
 
   @Test
-  void aPromotedReplicaShouldBeFollowedByPartialResync() {
+  void aPromotedReplicaShouldAcceptPartialResyncs() {
     try (RealRedis first = RealRedis.start(DEBUG);
         InProcessServer second = InProcessServer.start();
         RealRedis third = RealRedis.start(DEBUG)) {
@@ -351,7 +351,7 @@ class ReplicaTest {
   }
 
   @Test
-  void shouldAskUnderTheIdItsMasterTookThoughNothingWasWrittenUnderIt() {
+  void psyncShouldUseTheLatestReplicationIdEvenWithoutNewWrites() {
     try (InProcessServer first = InProcessServer.start();
         InProcessServer second = InProcessServer.start();
         InProcessServer third = InProcessServer.start()) {
@@ -415,7 +415,7 @@ class ReplicaTest {
   }
 
   @Test
-  void aCutLinkShouldResumeAnywhereEvenInsideATransaction() {
+  void shouldPartiallyResyncAfterADisconnectInsideATransaction() {
     try (InProcessServer master = InProcessServer.start("--repl-backlog-size", "16kb");
         InProcessServer replica = InProcessServer.start()) {
       replica.follow(master.port());

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReplicationRoundsTest {
   private static final int ROUNDS = Integer.getInteger("millrace.rounds", 5);
   private static final long SEED = Long.getLong("millrace.rounds.seed", 20_261_124);
-  private static final int AT_FIRST = 2;
+  private static final int INITIAL_FULL_SYNCS = 2;
   private static final String DEFAULT_BACKLOG = "1mb";
   private static final String AMPLE_BACKLOG = "512mb";
 
@@ -38,7 +38,7 @@ class ReplicationRoundsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"RMR", "MRM", "MMM"})
-  void shouldEndEqualWithoutAnyFullSyncThroughCutsRestartsAndPromotions(String kinds)
+  void shouldConvergeWithoutFullSyncsAcrossDisconnectsRestartsAndPromotions(String kinds)
       throws Exception {
     try (ReplicationChain chain = new ReplicationChain(kinds, AMPLE_BACKLOG)) {
       for (int round = 1; round <= ROUNDS; round++) {
@@ -49,7 +49,7 @@ class ReplicationRoundsTest {
         } catch (RuntimeException | AssertionError e) {
           throw new AssertionError(what + chain.resyncs(), e);
         }
-        assertThat(chain.fullSyncs()).as(() -> what + chain.resyncs()).isEqualTo(AT_FIRST);
+        assertThat(chain.fullSyncs()).as(() -> what + chain.resyncs()).isEqualTo(INITIAL_FULL_SYNCS);
       }
       chain.compareLogs();
     }
@@ -68,8 +68,8 @@ class ReplicationRoundsTest {
       }
       System.out.printf(
           "%s, seed %d: %d full syncs after the first in %d rounds%n",
-          kinds, SEED, chain.fullSyncs() - AT_FIRST, ROUNDS);
-      assertThat(chain.fullSyncs()).isGreaterThan(AT_FIRST);
+          kinds, SEED, chain.fullSyncs() - INITIAL_FULL_SYNCS, ROUNDS);
+      assertThat(chain.fullSyncs()).isGreaterThan(INITIAL_FULL_SYNCS);
     }
   }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class ReplicationTest {
   @Test
-  void aStockReplicaShouldCopyTheDatasetAndFollowTheStream() {
+  void aStockReplicaShouldFullySyncAndThenReplicateWrites() {
     try (InProcessServer master = InProcessServer.start()) {
       RespClient client = master.client();
       Traffic.set(master.port(), "before", 500, 700, 500 * 700);
@@ -76,7 +76,7 @@ class ReplicationTest {
   }
 
   @Test
-  void shouldContinueFromMemoryAfterAShortCut() {
+  void shouldResyncFromTheBacklogAfterAShortDisconnect() {
     try (InProcessServer master = InProcessServer.start();
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitOffset(master, replica);
@@ -94,7 +94,7 @@ class ReplicationTest {
   }
 
   @Test
-  void whoeverSpeaksAsAReplicaShouldBeAClientUntilItAsksForTheStreamAsInRedis(
+  void replconfAloneShouldNotTurnAClientIntoAReplica(
       @TempDir Path directory) {
     try (Conversation talk = new Conversation(directory, 1)) {
       talk.say(0, "REPLCONF", "listening-port", "1234", "capa", "eof", "capa", "psync2");
@@ -110,7 +110,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aDatasetShouldHoldAllThatWasWrittenBeforeItWasAskedFor() throws Exception {
+  void theRdbShouldContainAllWritesMadeBeforeTheSyncRequest() throws Exception {
     try (InProcessServer master = InProcessServer.start("--appendonly", "yes")) {
       Traffic.set(master.port(), "key", 6000, 1000, 6_000_000);
       try (RawReplica replica = RawReplica.psync(master.port())) {
@@ -129,7 +129,7 @@ class ReplicationTest {
 
   @Test
   @Tag("long")
-  void whoTakesTheDatasetAloneShouldNotShareOneThatWasCutBefore() throws Exception {
+  void legacySyncShouldNotReuseASnapshotStartedEarlier() throws Exception {
     // Throttle the snapshot so that it takes seconds.
     try (InProcessServer master =
         InProcessServer.start("--appendonly", "yes", "--snapshot-max-rate", "4mb")) {
@@ -145,7 +145,7 @@ class ReplicationTest {
   }
 
   @Test
-  void severalReplicasAtOnceShouldShareOneBase() {
+  void concurrentFullSyncsShouldShareOneBase() {
     try (LiveServer master = LiveServer.start()) {
       Traffic.set(master.port(), "key", 3000, 1000, 3_000_000);
       try (RealRedis first = Followers.stock(master.port());

@@ -15,7 +15,7 @@ final class Replies {
    * XINFO fields whose values are ignored, because they describe the stream's internal tree, which
    * differs between the servers.
    */
-  private static final List<String> OWN_STRUCTURE = List.of("radix-tree-keys", "radix-tree-nodes");
+  private static final List<String> IMPLEMENTATION_FIELDS = List.of("radix-tree-keys", "radix-tree-nodes");
 
   private final String text;
   private int at;
@@ -50,7 +50,7 @@ final class Replies {
     for (int i = 0; i < our.size(); i++) {
       String a = our.get(i);
       String b = their.get(i);
-      if (a.equals(b) || i > 0 && OWN_STRUCTURE.contains(a(our.get(i - 1)))) {
+      if (a.equals(b) || i > 0 && IMPLEMENTATION_FIELDS.contains(a(our.get(i - 1)))) {
         continue;
       }
       boolean times =

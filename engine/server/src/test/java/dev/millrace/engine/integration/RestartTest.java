@@ -59,13 +59,13 @@ class RestartTest {
   }
 
   @Test
-  void aNewBaseShouldReplaceTheLogBeforeItInARestart() throws Exception {
+  void aRestartShouldReplayOnlyCommandsAfterTheLatestBase() throws Exception {
     try (LiveServer server = LiveServer.start(SMALL)) {
       fill(server);
-      takeBase(server);
+      rewriteAof(server);
       fill(server);
       server.client().text("SET", "after", "the base");
-      takeBase(server);
+      rewriteAof(server);
       server.client().text("SET", "later", "still");
       String digest = server.digest();
       long offset = server.offset();
@@ -82,15 +82,15 @@ class RestartTest {
         assertThat(files.filter(file -> file.toString().endsWith(".rdb"))).hasSize(2);
       }
       // With no writes since the restart, a rewrite does not start a new segment.
-      takeBase(server);
-      takeBase(server);
+      rewriteAof(server);
+      rewriteAof(server);
       assertThat(server.digest()).isEqualTo(digest);
     }
   }
 
   @Test
   @Simulated
-  void aLogThatBeginsOnAnRdbFileShouldHoldItsKeysBeforeAnythingIsWritten() throws Exception {
+  void anAofCreatedFromAnRdbFileShouldHaveABaseBeforeTheFirstWrite() throws Exception {
     SimulatedServer server = SimulatedServer.start("appendonly no");
     server.client().text("SET", "old", "1");
     server.client().text("SAVE");
@@ -111,7 +111,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void anAofThatIsTurnedOnWithoutSpaceForItsFirstBaseShouldGetOneLater() {
+  void theInitialAofRewriteShouldBeRetriedAfterRunningOutOfSpace() {
     SimulatedServer server =
         SimulatedServer.start("appendonly no", "save \"\"", "rdbcompression no");
     server.client().text("SET", "large", "v".repeat(500_000));
@@ -129,7 +129,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void l5_aFormerMasterThatResumesFromItsRdbFileShouldContinueInTheSelectedDatabase() {
+  void l5_aFormerMasterResumingFromAnRdbShouldKeepTheSelectedDatabase() {
     SimulatedServer former =
         SimulatedServer.start("appendonly no", "repl-ping-replica-period 3600");
     SimulatedServer successor = SimulatedServer.start("appendonly no");
@@ -151,7 +151,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void turningTheAofOffShouldEndTheRefusalOfWritesOnAFullDisk() {
+  void disablingTheAofShouldAllowWritesAgainOnAFullDisk() {
     SimulatedServer server = SimulatedServer.start("save \"\"");
     server.disk.fillUpTo(0);
     eventually(() ->
@@ -171,7 +171,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void aStartWithoutAnAofShouldDeleteTheBaseThatAKilledRewriteLeft() {
+  void startupWithAofDisabledShouldDeleteLeftoverRewriteFiles() {
     SimulatedServer server = SimulatedServer.start("appendonly no", "rdb-key-save-delay 1000000");
     server.client().text("DEBUG", "POPULATE", 100);
     server.client().text("BGREWRITEAOF");
@@ -187,7 +187,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void anAofThatIsTurnedOnWhileTheDiskIsFullShouldBeginOnceThereIsSpace() {
+  void enablingTheAofOnAFullDiskShouldCompleteOnceSpaceIsFreed() {
     SimulatedServer server = SimulatedServer.start("appendonly no");
     server.client().text("SET", "k", "v");
     server.disk.fillUpTo(0);
@@ -205,7 +205,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void whatFlushallDeletedShouldNotComeBackFromTheRdbFile() {
+  void keysFlushedDuringBgsaveShouldNotReappearAfterARestart() {
     SimulatedServer server = SimulatedServer.start("appendonly no", "save 3600 100000");
     RespClient client = server.client();
     client.text("DEBUG", "POPULATE", "2000");
@@ -254,7 +254,7 @@ class RestartTest {
   }
 
   @Test
-  void aLogInWhichAWaitAskedForAcknowledgementsShouldBeReplayed() throws Exception {
+  void anAofContainingReplconfGetackShouldLoad() throws Exception {
     try (InProcessServer server = InProcessServer.start()) {
       try (RawReplica replica = RawReplica.psync(server.port())) {
         server.client().text("SET", "k", "v");
@@ -268,7 +268,7 @@ class RestartTest {
   }
 
   @Test
-  void aTornTailShouldBeCutAndReported() throws Exception {
+  void aTornTailShouldBeTruncatedAndLogged() throws Exception {
     try (LiveServer server = LiveServer.start(SMALL)) {
       fill(server);
       String digest = server.digest();
@@ -292,7 +292,7 @@ class RestartTest {
   }
 
   @Test
-  void garbageInASealedSegmentShouldStopTheStartAndNameThePlace(@TempDir Path directory)
+  void aCorruptSealedSegmentShouldFailStartupWithFileAndOffset(@TempDir Path directory)
       throws Exception {
     Path segment;
     try (InProcessServer server = InProcessServer.start(directory, SMALL)) {
@@ -317,10 +317,10 @@ class RestartTest {
   }
 
   @Test
-  void aStockRedisShouldOpenTheDirectoryAndHoldTheSame(@TempDir Path directory) throws Exception {
+  void stockRedisShouldLoadTheSameDatasetFromTheAofDirectory(@TempDir Path directory) throws Exception {
     try (InProcessServer server = InProcessServer.start(directory, SMALL)) {
       fill(server);
-      takeBase(server);
+      rewriteAof(server);
       fill(server);
       server.client().text("SELECT", "7");
       server.client().text("SET", "elsewhere", "x");
@@ -358,7 +358,7 @@ class RestartTest {
     }
   }
 
-  private static void takeBase(Peer server) {
+  private static void rewriteAof(Peer server) {
     server.client().text("BGREWRITEAOF");
     await()
         .atMost(Followers.PATIENCE)
@@ -384,7 +384,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void keysThatDebugHasMadeShouldOutliveAnOrderlyRestart() {
+  void debugPopulateKeysShouldSurviveACleanRestart() {
     SimulatedServer server = SimulatedServer.start("appendonly yes");
     server.client().text("DEBUG", "POPULATE", "1000");
     server.stop();
@@ -393,7 +393,7 @@ class RestartTest {
   }
 
   @Test
-  void messagesShouldNotBeHeardAgainWhenTheLogIsLoaded() {
+  void loadingTheAofShouldNotRepublishMessages() {
     try (InProcessServer server = InProcessServer.start("--appendonly", "yes");
         RawReplica _ = RawReplica.psync(server.port());
         RespClient listener = RespClient.connect(server.port())) {

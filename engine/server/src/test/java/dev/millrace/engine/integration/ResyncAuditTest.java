@@ -50,7 +50,7 @@ class ResyncAuditTest {
   }
 
   @Test
-  void historyShouldTellThePresentIdAndThoseOfEarlierStarts() {
+  void historyShouldListCurrentAndPreviousReplicationIds() {
     String before;
     long left;
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "yes")) {
@@ -73,7 +73,7 @@ class ResyncAuditTest {
   }
 
   @Test
-  void l5_whoAsksFromWithinACommandShouldBeCopiedWhole() {
+  void l5_aPsyncOffsetInsideACommandShouldCauseAFullSync() {
     try (InProcessServer master = InProcessServer.start(directory, "--repl-backlog-size", "16kb")) {
       RespClient client = master.client();
       client.text("SET", "k", "v");
@@ -84,8 +84,8 @@ class ResyncAuditTest {
       client.text("EXEC");
       long multi = between + "*1\r\n$5\r\nMULTI\r\n".length();
       String id = master.infoField("replication", "master_replid");
-      assertThat(answer(master, id, between)).isEqualTo("CONTINUE");
-      assertThat(answer(master, id, between + 3)).isEqualTo("FULLRESYNC");
+      assertThat(psyncReply(master, id, between)).isEqualTo("CONTINUE");
+      assertThat(psyncReply(master, id, between + 3)).isEqualTo("FULLRESYNC");
       assertThat(newest(client)).containsEntry("rule", "within-command");
       // Push the offset out of the backlog, so that it is looked up in the AOF.
       for (int i = 0; i < 200; i++) {
@@ -94,14 +94,14 @@ class ResyncAuditTest {
       await()
           .until(
               () -> master.infoNumber("replication", "repl_backlog_first_byte_offset") > multi + 1);
-      assertThat(answer(master, id, multi)).isEqualTo("FULLRESYNC");
+      assertThat(psyncReply(master, id, multi)).isEqualTo("FULLRESYNC");
       assertThat(newest(client)).containsEntry("rule", "within-command");
-      assertThat(answer(master, id, between)).isEqualTo("CONTINUE");
+      assertThat(psyncReply(master, id, between)).isEqualTo("CONTINUE");
       assertThat(newest(client)).containsEntry("rule", "in-log");
     }
   }
 
-  private static String answer(InProcessServer master, String id, long offset) {
+  private static String psyncReply(InProcessServer master, String id, long offset) {
     try (RespClient replica = RespClient.connect(master.port())) {
       replica.text("REPLCONF", "capa", "psync2");
       return replica.text("PSYNC", id, Long.toString(offset + 1)).split(" ")[0];
@@ -109,7 +109,7 @@ class ResyncAuditTest {
   }
 
   @Test
-  void shouldTellOfEachResyncWhatWasAskedHeldDecidedAndSent() {
+  void shouldRecordRequestAvailableRangesOutcomeAndBytesForEachResync() {
     String id;
     try (InProcessServer master = InProcessServer.start(directory, "--repl-backlog-size", "16kb")) {
       RespClient client = master.client();
@@ -184,7 +184,7 @@ class ResyncAuditTest {
   }
 
   @Test
-  void aReplicaOfTheOldSyncShouldBeToldOfToo() {
+  void shouldRecordLegacySyncRequests() {
     try (InProcessServer master = InProcessServer.start(other, "--appendonly", "no")) {
       master.client().text("SET", "k", "v");
       try (RawReplica replica = RawReplica.sync(master.port())) {

@@ -29,7 +29,7 @@ record SeededPipeline(long seed, int index, int writesMax) {
   private static final int[] STEPS_MAX = {3, 100, 2_000, 24_000};
 
   private static final String BIG_KEY = "k".repeat(2_000);
-  private static final int PATIENCE_MILLIS = 60_000;
+  private static final int TIMEOUT_MILLIS = 60_000;
 
   enum Ending {
     QUIT,
@@ -78,7 +78,7 @@ record SeededPipeline(long seed, int index, int writesMax) {
 
   /** Sends the pipeline and reads until the server closes; after a reset, nothing is read. */
   Received converse(Socket socket, Ending ending) throws Exception {
-    socket.setSoTimeout(PATIENCE_MILLIS);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
     SplittableRandom random = new SplittableRandom(seed + index);
     // Most of the largest pipelines are sent in full before the first read, as redis-py does.
     Reading reading =
@@ -92,14 +92,14 @@ record SeededPipeline(long seed, int index, int writesMax) {
         });
     Thread.ofPlatform().daemon().start(writing);
     if (reading == Reading.AFTER_WRITING || ending == Ending.RESET) {
-      writing.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+      writing.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
     if (ending == Ending.RESET) {
       socket.setSoLinger(true, 0);
       return new Received(0, 0);
     }
     Received received = read(socket.getInputStream(), reading == Reading.SLOWLY_MEANWHILE);
-    writing.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+    writing.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     return received;
   }
 

@@ -45,7 +45,7 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void aMasterShouldGiveUpAReplicaItHearsNothingFromAndContinueItLater() throws Exception {
+  void aMasterShouldTimeOutASilentReplicaAndPartiallyResyncItLater() throws Exception {
     try (LiveServer master = LiveServer.start(TIMEOUT);
         SlowLink link = SlowLink.to(master.port(), FAST);
         RealRedis replica = Followers.stock(link.port(), "--repl-timeout", "4")) {
@@ -69,7 +69,7 @@ class SilentLinkTest {
   }
 
   @Test
-  void aReplicaShouldSayThatItsMasterDoesNotAnswer() {
+  void aReplicaShouldLogAHandshakeTimeout() {
     try (ScriptedMaster master = ScriptedMaster.start(ScriptedMaster.Link::stay);
         LiveServer replica =
             LiveServer.start("--repl-timeout", "1", "--replicaof", "127.0.0.1 " + master.port())) {
@@ -81,7 +81,7 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void aReplicaShouldGiveUpAMasterItHearsNothingFromAndContinueLater() throws Exception {
+  void aReplicaShouldTimeOutASilentMasterAndPartiallyResyncLater() throws Exception {
     try (RealRedis master =
             RealRedis.start("--enable-debug-command", "yes", "--repl-timeout", "4");
         SlowLink link = SlowLink.to(master.port(), FAST);
@@ -115,14 +115,14 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void aReplicaThatLoadsForLongerThanTheTimeoutShouldBeKept(@TempDir Path directory)
+  void keepalivesShouldPreventATimeoutWhileAReplicaLoads(@TempDir Path directory)
       throws Exception {
     try (InProcessServer master = InProcessServer.start(directory, "--repl-timeout", "1");
         RespClient replica = RespClient.connect(master.port())) {
       master.client().text("SET", "key", "v");
       assertThat(replica.text("PSYNC", "?", "-1")).startsWith("FULLRESYNC");
       replica.readBytes(Integer.parseInt(replica.nextLine().substring(1)));
-      sayNothingButEmptyLines(replica);
+      sendNewlineKeepalives(replica);
       assertThat(master.client().text("INFO", "replication")).contains("connected_slaves:1");
       awaitWithin(() -> master.client().text("INFO", "replication").contains("connected_slaves:0"));
     }
@@ -130,7 +130,7 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void aReplicaThatTakesNothingShouldBeKeptForAsLongAsItSaysThatItIsThere(@TempDir Path directory)
+  void keepalivesShouldPreventATimeoutDuringAStalledRdbTransfer(@TempDir Path directory)
       throws Exception {
     try (InProcessServer master = InProcessServer.start(directory, "--rdbcompression", "no");
         RespClient replica = RespClient.connect(master.port(), 4096)) {
@@ -140,7 +140,7 @@ class SilentLinkTest {
       replica.send("PSYNC", "?", "-1");
       awaitWithin(() -> master.client().text("INFO", "replication").contains("state=send_bulk"));
       master.client().text("CONFIG", "SET", "repl-timeout", "1");
-      sayNothingButEmptyLines(replica);
+      sendNewlineKeepalives(replica);
       assertThat(master.client().text("INFO", "replication"))
           .contains("state=send_bulk,offset=0,lag=0");
       awaitWithin(() -> master.client().text("INFO", "replication").contains("connected_slaves:0"));
@@ -149,7 +149,7 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void aReplicaOfTwoConnectionsShouldSayByTheFirstThatItIsThere(@TempDir Path directory)
+  void mainChannelKeepalivesShouldPreventATimeoutOfTheRdbChannel(@TempDir Path directory)
       throws Exception {
     try (InProcessServer master = InProcessServer.start(directory, "--rdbcompression", "no");
         RespClient first = RespClient.connect(master.port());
@@ -163,13 +163,13 @@ class SilentLinkTest {
       assertThat(second.text("PSYNC", "?", "-1")).startsWith("FULLRESYNC");
       assertThat(second.nextLine()).startsWith("$");
       master.client().text("CONFIG", "SET", "repl-timeout", "1");
-      sayNothingButEmptyLines(first);
+      sendNewlineKeepalives(first);
       assertThat(master.client().text("INFO", "replication")).contains("connected_slaves:1");
       awaitWithin(() -> master.client().text("INFO", "replication").contains("connected_slaves:0"));
     }
   }
 
-  private static void sayNothingButEmptyLines(RespClient replica) throws InterruptedException {
+  private static void sendNewlineKeepalives(RespClient replica) throws InterruptedException {
     for (int i = 0; i < 12; i++) {
       replica.sendRaw(new byte[] {'\n'});
       TimeUnit.MILLISECONDS.sleep(250);
@@ -178,7 +178,7 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void aReplicaShouldBePatientWithItsMasterForAsLongAsIsSetByNow(@TempDir Path directory) {
+  void changingReplTimeoutShouldAffectAHandshakeInProgress(@TempDir Path directory) {
     try (ScriptedMaster master = ScriptedMaster.start(ScriptedMaster.Link::stay);
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.client().text("REPLICAOF", "127.0.0.1", master.port());

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 class SkippedTypesTest {
   private static final String[] SKIP = {"--skip-unsupported-types", "yes"};
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String DATA =
       "SET kept 1;ARSET array 0 a 7 1.5 a-string-of-some-length;ARINSERT ring x;"
           + "ARSET array 18446744073709551000 far;VADD vectors VALUES 2 1 0.5 e SETATTR {};"
@@ -58,14 +58,14 @@ class SkippedTypesTest {
 
   private static void awaitStream(RealRedis master, InProcessServer replica) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() ->
             "up".equals(replica.info("replication").get("master_link_status"))
                 && replica.offset() == master.offset());
   }
 
   @Test
-  void anRdbFileShouldLoadOnlyWithTheDirectiveAndOutliveTheNextSave() throws IOException {
+  void anRdbShouldLoadOnlyWithSkippingEnabledAndBeKeptAsABackup() throws IOException {
     try (RealRedis redis = source()) {
       run(redis, "SAVE");
       Files.copy(redis.directory().resolve("dump.rdb"), directory.resolve("dump.rdb"));
@@ -92,7 +92,7 @@ class SkippedTypesTest {
   }
 
   @Test
-  void theAofOfRedisShouldBeImportedWithoutThem() {
+  void aRedisAofShouldBeImportedWithoutUnsupportedTypes() {
     try (RealRedis redis = LaterPeers.REDIS_8.startIn(directory, "--appendonly", "yes")) {
       run(redis, DATA + ";MULTI;ARSET array 1 b;INCR kept;EXEC;RENAME ring other");
       redis.stop();
@@ -109,7 +109,7 @@ class SkippedTypesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0", "1"})
-  void l5_aReplicaShouldEqualItsMasterWithoutThemAcrossARestartAndAPromotion(String delay) {
+  void l5_aReplicaShouldSkipOnlyUnsupportedKeysAcrossRestartAndPromotion(String delay) {
     try (RealRedis master = source();
         InProcessServer replica =
             InProcessServer.start(
@@ -131,14 +131,14 @@ class SkippedTypesTest {
       master.client().call("RESTORE", "array2", 0, dump(master, "array"));
       master.client().call("RESTORE", "vectors2", 0, dump(master, "vectors"));
       awaitStream(master, replica);
-      await().atMost(PATIENCE).until(() -> replica.infoNumber("persistence", "skipped_keys") == 5);
+      await().atMost(TIMEOUT).until(() -> replica.infoNumber("persistence", "skipped_keys") == 5);
       assertThat(replica.infoNumber("persistence", "skipped_commands")).isEqualTo(3);
 
       replica.stop();
       replica.restart("--replicaof", "127.0.0.1", Integer.toString(master.port()));
       run(master, "VADD vectors VALUES 2 1 1 g;DEL array array2 vectors vectors2;INCR kept");
       awaitStream(master, replica);
-      await().atMost(PATIENCE).until(() -> "3".equals(replica.client().text("GET", "kept")));
+      await().atMost(TIMEOUT).until(() -> "3".equals(replica.client().text("GET", "kept")));
 
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(replica.digest()).isEqualTo(master.digest());
@@ -150,7 +150,7 @@ class SkippedTypesTest {
   }
 
   @Test
-  void l5_aReplicaShouldStopAtACommandThatMixesThemWithAKeptKey() {
+  void l5_aReplicaShouldStopAtACommandMixingSkippedAndSupportedKeys() {
     try (RealRedis master = source()) {
       Object payload = dump(master, "vectors");
       List<List<Object>> mixing =
@@ -167,7 +167,7 @@ class SkippedTypesTest {
           master.client().call(command.toArray());
 
           await()
-              .atMost(PATIENCE)
+              .atMost(TIMEOUT)
               .until(() -> replica.info("replication").containsKey("repl_stuck"));
           assertThat(replica.infoField("replication", "repl_stuck_reason"))
               .contains("'" + command.getFirst() + "'", "mixes a key");

@@ -32,12 +32,12 @@ class SplitBrainTest {
   private static final long FAST = 1L << 32;
   private static final int PAUSE_SECONDS = Integer.getInteger("millrace.pauseSeconds", 5);
   private static final int LAG_SECONDS = 2;
-  private static final int ON_BOTH = 50;
+  private static final int DIVERGENT_WRITES = 50;
 
   /** The replica that is promoted is a Millrace or a stock server. */
   @ParameterizedTest
   @ValueSource(strings = {"millrace", "redis"})
-  void l5_nobodyShouldContinuePastTheOffsetWhereTwoMastersParted(String promoted) {
+  void l5_theOldMasterShouldDiscardWritesAfterTheDivergencePoint(String promoted) {
     boolean stock = promoted.equals("redis");
     try (InProcessServer old = InProcessServer.start();
         SlowLink link = SlowLink.to(old.port(), FAST);
@@ -51,24 +51,24 @@ class SplitBrainTest {
 
       link.failAfter(0);
       other.client().text("REPLICAOF", "NO", "ONE");
-      write(old.client(), "old", ON_BOTH);
-      write(other.client(), "new", ON_BOTH);
+      write(old.client(), "old", DIVERGENT_WRITES);
+      write(other.client(), "new", DIVERGENT_WRITES);
       old.follow(other.port());
 
-      awaitFollowing(old, other);
+      awaitCaughtUp(old, other);
       assertThat(old.digest()).isEqualTo(other.digest());
       // The old master rolled back to the divergence point and partially resynced from there.
       assertThat(other.infoNumber("stats", "sync_full")).isZero();
       assertThat(other.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
       assertThat(count(other.client(), "before", 100)).isEqualTo(100);
-      assertThat(count(other.client(), "new", ON_BOTH)).isEqualTo(ON_BOTH);
+      assertThat(count(other.client(), "new", DIVERGENT_WRITES)).isEqualTo(DIVERGENT_WRITES);
       // Writes acknowledged only by the old master are lost.
-      assertThat(count(old.client(), "old", ON_BOTH)).isZero();
+      assertThat(count(old.client(), "old", DIVERGENT_WRITES)).isZero();
     }
   }
 
   @Test
-  void anOldMasterThatWroteNothingMoreShouldContinueUnderTheNewOne() {
+  void anOldMasterWithoutDivergentWritesShouldPartiallyResync() {
     try (InProcessServer old = InProcessServer.start();
         SlowLink link = SlowLink.to(old.port(), FAST);
         InProcessServer other = InProcessServer.start()) {
@@ -79,10 +79,10 @@ class SplitBrainTest {
 
       link.failAfter(0);
       other.client().text("REPLICAOF", "NO", "ONE");
-      write(other.client(), "new", ON_BOTH);
+      write(other.client(), "new", DIVERGENT_WRITES);
       old.follow(other.port());
 
-      awaitFollowing(old, other);
+      awaitCaughtUp(old, other);
       assertThat(old.digest()).isEqualTo(other.digest());
       assertThat(other.infoNumber("stats", "sync_full")).isZero();
       assertThat(other.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
@@ -91,7 +91,7 @@ class SplitBrainTest {
 
   @Test
   @Tag("long")
-  void aMasterThatWasPausedWhileAnotherWasMadeShouldRefuseWritesOnceItSeesItsReplicaGone()
+  void aMasterPausedDuringFailoverShouldRejectWritesWithinMinReplicasMaxLag()
       throws Exception {
     try (LiveServer old =
             LiveServer.start(
@@ -158,7 +158,7 @@ class SplitBrainTest {
     return found;
   }
 
-  private static void awaitFollowing(Peer replica, Peer master) {
+  private static void awaitCaughtUp(Peer replica, Peer master) {
     await()
         .atMost(Followers.PATIENCE)
         .pollInterval(Duration.ofMillis(50))

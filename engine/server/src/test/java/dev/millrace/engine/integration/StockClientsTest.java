@@ -53,7 +53,7 @@ class StockClientsTest {
   }
 
   /** Asserts that the library identified itself and that its handshake caused no error replies. */
-  private void assertGreetedBy(String library) {
+  private void assertCleanHandshake(String library) {
     assertThat(server.client().text("CLIENT", "LIST")).contains("lib-name=" + library);
     assertThat(server.client().text("INFO", "everything"))
         .contains("total_error_replies:0\r\n")
@@ -66,7 +66,7 @@ class StockClientsTest {
     JedisClientConfig config = DefaultJedisClientConfig.builder().build();
     try (Jedis jedis = new Jedis("127.0.0.1", server.port(), config)) {
       assertThat(jedis.ping()).isEqualTo("PONG");
-      assertGreetedBy("jedis");
+      assertCleanHandshake("jedis");
       assertThat(jedis.set("k", "v", SetParams.setParams().ex(100))).isEqualTo("OK");
       assertThat(jedis.get("k")).isEqualTo("v");
       assertThat(jedis.ttl("k")).isBetween(90L, 100L);
@@ -97,7 +97,7 @@ class StockClientsTest {
     try (StatefulRedisConnection<String, String> connection = client.connect()) {
       RedisCommands<String, String> sync = connection.sync();
       assertThat(sync.ping()).isEqualTo("PONG");
-      assertGreetedBy("Lettuce");
+      assertCleanHandshake("Lettuce");
       assertThat(sync.set("k", "v")).isEqualTo("OK");
       assertThat(sync.getrange("k", 0, -1)).isEqualTo("v");
       assertThat(sync.mset(Map.of("a", "1", "b", "2"))).isEqualTo("OK");

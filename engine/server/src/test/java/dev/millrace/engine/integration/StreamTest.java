@@ -71,7 +71,7 @@ class StreamTest {
 
   @Test
   @Tag("long")
-  void l2_eachSegmentShouldBeginWhereTheOneBeforeEndsAndWithSelect() throws IOException {
+  void l2_segmentsShouldBeContiguousAndStartWithSelect() throws IOException {
     try (InProcessServer master = InProcessServer.start(SMALL);
         RawReplica _ = RawReplica.psync(master.port())) {
       for (int round = 0; round < 5; round++) {
@@ -93,7 +93,7 @@ class StreamTest {
   }
 
   @Test
-  void aReplicaOfTheOldSyncShouldGetTheDatasetAndTheStreamAfterIt(@TempDir Path directory)
+  void legacySyncShouldSendTheRdbAndThenTheStream(@TempDir Path directory)
       throws Exception {
     try (InProcessServer master = InProcessServer.start()) {
       writeOneOfEach(master.client());

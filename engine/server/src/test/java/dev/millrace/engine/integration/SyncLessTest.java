@@ -20,10 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("server")
 class SyncLessTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
-  void shouldBeginWithNoKeysAndCountWhatFailsForWantOfThem() {
+  void shouldStartEmptyAndCountCommandsThatFailOnMissingKeys() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-sync-less", "yes")) {
       RespClient client = master.client();
@@ -33,7 +33,7 @@ class SyncLessTest {
       client.text("XADD", "stream", "1-1", "f", "v");
       replica.client().text("SET", "own", "v");
       replica.follow(master.port());
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       assertThat(replica.client().text("DBSIZE")).isEqualTo("0");
       assertThat(replica.infoNumber("replication", "repl_sync_less")).isEqualTo(1);
 
@@ -46,7 +46,7 @@ class SyncLessTest {
       client.text("RENAME", "list", "renamed-too");
       client.text("EXEC");
       client.text("SET", "last", "v");
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       RespClient cache = replica.client();
       cache.text("SELECT", "4");
       assertThat(cache.text("GET", "new")).isEqualTo("v");
@@ -58,7 +58,7 @@ class SyncLessTest {
       // Like any replica, it partially resyncs after a disconnect.
       client.text("CLIENT", "KILL", "TYPE", "replica");
       client.text("SET", "after", "cut");
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       assertThat(cache.text("GET", "after")).isEqualTo("cut");
       assertThat(master.infoNumber("stats", "sync_full")).isZero();
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
@@ -70,7 +70,7 @@ class SyncLessTest {
       client.text("SET", "while", "away");
       replica.restart();
       replica.follow(master.port());
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       replica.client().text("SELECT", "4");
       assertThat(replica.client().text("GET", "while")).isEqualTo("away");
       assertThat(replica.client().text("GET", "last")).isEqualTo("v");
@@ -79,19 +79,19 @@ class SyncLessTest {
   }
 
   @Test
-  void shouldBeMadeWholeByAFullSyncWhenItIsTurnedOff() {
+  void disablingSyncLessShouldCauseAFullSyncOnReconnect() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-sync-less", "yes")) {
       master.client().text("SET", "old", "v");
       replica.follow(master.port());
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       assertThat(replica.client().text("EXISTS", "old")).isEqualTo("0");
       replica.client().text("CONFIG", "SET", "repl-sync-less", "no");
       master.client().text("CLIENT", "KILL", "TYPE", "replica");
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> RespClient.render(replica.client().call("EXISTS", "old")).equals("1"));
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       assertThat(replica.digest()).isEqualTo(master.digest());
       assertThat(replica.info("replication")).doesNotContainKey("repl_sync_less");
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
@@ -99,12 +99,12 @@ class SyncLessTest {
   }
 
   @Test
-  void l5_aPromotedOneShouldNotPassForAContinuationOfItsMaster() {
+  void l5_aPromotedSyncLessReplicaShouldDropItsMastersReplicationId() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-sync-less", "yes")) {
       master.client().text("SET", "old", "v");
       replica.follow(master.port());
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       String id = master.infoField("replication", "master_replid");
       assertThat(replica.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
       assertThat(replica.infoField("replication", "master_replid")).isNotEqualTo(id);
@@ -116,16 +116,16 @@ class SyncLessTest {
 
   /** Its AOF has the master's stream but not its dataset, and must be recreated on promotion. */
   @Test
-  void aPromotedOneShouldNotEndBeforeItsLogHoldsWhatWasWrittenToIt() {
+  void aPromotedSyncLessReplicaShouldPersistItsWritesBeforeShutdown() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica =
             InProcessServer.start("--repl-sync-less", "yes", "--rdb-key-save-delay", "100000")) {
       replica.follow(master.port());
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       for (int i = 0; i < 10; i++) {
         master.client().text("SET", "key:" + i, i);
       }
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       replica.client().text("REPLICAOF", "NO", "ONE");
       replica.client().text("SET", "own", "v");
 
@@ -138,32 +138,32 @@ class SyncLessTest {
   }
 
   @RepeatedTest(5)
-  void shouldEndInOrderWhileItsLogBeginsAnew(@TempDir Path directory) {
+  void shouldShutDownCleanlyWhileItsAofIsBeingRecreated(@TempDir Path directory) {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start(directory, "--repl-sync-less", "yes")) {
       replica.follow(master.port());
-      awaitLevel(master, replica);
+      awaitCaughtUp(master, replica);
       replica.client().text("REPLICAOF", "NO", "ONE");
     }
   }
 
   @Test
-  void aStockMasterShouldSendItsDatasetAndTheLogSayWhy() {
+  void shouldFallBackToAFullSyncWithAStockMasterAndLogTheReason() {
     try (RealRedis master = RealRedis.start("--enable-debug-command", "yes");
         LiveServer replica = LiveServer.start("--repl-sync-less", "yes")) {
       master.client().text("SET", "old", "v");
       replica.follow(master.port());
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> RespClient.render(replica.client().call("EXISTS", "old")).equals("1"));
       assertThat(replica.log()).contains("the master refused repl-sync-less");
       assertThat(replica.info("replication")).doesNotContainKey("repl_sync_less");
     }
   }
 
-  private static void awaitLevel(Peer master, Peer replica) {
+  private static void awaitCaughtUp(Peer master, Peer replica) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> {
           assertThat(replica.infoField("replication", "master_link_status")).isEqualTo("up");
           assertThat(replica.infoField("replication", "master_replid"))

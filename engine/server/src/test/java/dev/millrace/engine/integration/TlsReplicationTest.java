@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("server")
 class TlsReplicationTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String[] SMALL_BACKLOG = {
     "--tls-replication", "yes", "--repl-backlog-size", "1mb", "--aof-segment-size", "1mb"
   };
@@ -45,7 +45,7 @@ class TlsReplicationTest {
   }
 
   @Test
-  void l1_aReplicaShouldGetBaseAndSegmentsAndStreamOverTlsAsTheyAreAndNothingInPlainText()
+  void l1_baseSegmentsAndLiveStreamShouldArriveEncryptedAndUnchanged()
       throws Exception {
     int port = ServerProcess.freePort();
     int replicaPort = ServerProcess.freePort();
@@ -74,8 +74,8 @@ class TlsReplicationTest {
   private void assertSameBytes(long end) throws IOException {
     Path masters = directory.resolve("appendonlydir");
     Path replicas = replicaDirectory.resolve("appendonlydir");
-    await().atMost(PATIENCE).until(() -> Segments.end(replicas) >= end);
-    await().atMost(PATIENCE).until(() -> Segments.end(masters) >= end);
+    await().atMost(TIMEOUT).until(() -> Segments.end(replicas) >= end);
+    await().atMost(TIMEOUT).until(() -> Segments.end(masters) >= end);
     long start =
         Math.max(
             Segments.start(Segments.of(replicas).getFirst()),
@@ -87,7 +87,7 @@ class TlsReplicationTest {
   }
 
   @Test
-  void shouldFollowAndBeFollowedByStockServers() throws Exception {
+  void shouldReplicateFromAndToStockServers() throws Exception {
     int first = ServerProcess.freePort();
     int middle = ServerProcess.freePort();
     int last = ServerProcess.freePort();
@@ -119,7 +119,7 @@ class TlsReplicationTest {
 
   @Test
   @Tag("long")
-  void shouldNotWaitForAMasterThatHangsNorMigrateInPlainText() throws Exception {
+  void migrateShouldUseTlsAndPromotionShouldNotWaitForAHungMaster() throws Exception {
     int port = ServerProcess.freePort();
     String[] cluster = {
       "--tls-replication", "yes", "--tls-cluster", "yes", "--enable-debug-command", "yes"

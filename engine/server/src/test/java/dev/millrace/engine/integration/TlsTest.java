@@ -114,7 +114,7 @@ class TlsTest {
     "epoll, boringssl, TLSv1.2",
     "nio, java, TLSv1.3"
   })
-  void valuesOfEverySizeShouldComeBackUnchangedAcrossKeyUpdates(
+  void valuesOfEverySizeShouldRoundTripAcrossTlsKeyUpdates(
       String transport, String engine, String protocol) throws Exception {
     SplittableRandom random = new SplittableRandom(39);
     try (InProcessServer _ =
@@ -143,7 +143,7 @@ class TlsTest {
   }
 
   @Test
-  void shouldServeWithAnRsaPssKeyThatScryptHasEncrypted() throws Exception {
+  void shouldAcceptAnScryptEncryptedRsaPssKey() throws Exception {
     Path both =
         Path.of(Objects.requireNonNull(TlsTest.class.getResource("/keys/rsa-pss.pem")).toURI());
     String[] identity = {"--tls", "--cacert", both.toString()};
@@ -163,7 +163,7 @@ class TlsTest {
 
   @Test
   @Tag("long")
-  void shouldServeLettuceWithThousandsOfCommandsUnderWay() throws Exception {
+  void shouldServeLettuceWithThousandsOfCommandsInFlight() throws Exception {
     certificates.write("client", client);
     SslOptions identity =
         SslOptions.builder()
@@ -206,7 +206,7 @@ class TlsTest {
   }
 
   @Test
-  void l7_whatAClientDoesNotReadShouldWaitAsRepliesAndCountAsSuch() throws Exception {
+  void l7_unreadRepliesShouldCountAsOutputBufferMemory() throws Exception {
     try (InProcessServer server = serve();
         RespClient reader = connect()) {
       byte[] value = new byte[10_000_000];
@@ -220,11 +220,11 @@ class TlsTest {
       await()
           .atMost(Duration.ofSeconds(10))
           .untilAsserted(
-              () -> assertThat(waitingFor(server, "reader")).isGreaterThan(value.length));
+              () -> assertThat(pendingOutputBytes(server, "reader")).isGreaterThan(value.length));
       assertThat(reader.read()).isEqualTo(value);
       assertThat(reader.read()).isEqualTo(value);
       assertThat(reader.text("PING")).isEqualTo("PONG");
-      await().untilAsserted(() -> assertThat(waitingFor(server, "reader")).isZero());
+      await().untilAsserted(() -> assertThat(pendingOutputBytes(server, "reader")).isZero());
 
       reader.send("GET", "large");
       server.client().text("CLIENT", "KILL", "TYPE", "normal", "LADDR", "127.0.0.1:" + port);
@@ -234,14 +234,14 @@ class TlsTest {
     }
   }
 
-  private static long waitingFor(InProcessServer server, String name) {
+  private static long pendingOutputBytes(InProcessServer server, String name) {
     String list = server.client().text("CLIENT", "LIST");
     String line = list.lines().filter(l -> l.contains("name=" + name)).findFirst().orElseThrow();
     return Long.parseLong(line.replaceAll(".* omem=(\\d+) .*", "$1"));
   }
 
   @Test
-  void shouldTellAndNoticeWhatItDoesOverTcp() throws Exception {
+  void shouldDetectDisconnectsAndEnforceMaxclients() throws Exception {
     try (InProcessServer server = serve()) {
       RespClient admin = server.client();
       try (RespClient blocked = connect()) {
@@ -258,7 +258,7 @@ class TlsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"boringssl", "java"})
-  void shouldLetNobodyInWithoutAGoodCertificateUnlessToldTo(String engine) throws Exception {
+  void shouldRequireAValidClientCertificateByDefault(String engine) throws Exception {
     X509Bundle expired = certificates.issue("client", -1);
     X509Bundle foreign = new Certificates(directory.resolve("others")).issue("client", 10);
     try (InProcessServer server = serve("--tls-engine", engine)) {
@@ -293,16 +293,16 @@ class TlsTest {
   }
 
   @Test
-  void shouldTakeRenewedCertificatesForConnectionsToComeAndKeepTheOldOnesWhenTheyAreBad()
+  void configSetShouldApplyRenewedCertificatesAndRejectInvalidOnes()
       throws Exception {
     try (InProcessServer server = serve();
         RespClient before = connect()) {
       String file = certificates.certificateFile("server").toString();
       String key = certificates.keyFile("server").toString();
       certificates.write("server", certificates.issue("renewed", 10));
-      assertThat(shownName()).isEqualTo("CN=server");
+      assertThat(serverCertificateName()).isEqualTo("CN=server");
       assertThat(server.client().text("CONFIG", "SET", "tls-cert-file", file)).isEqualTo("OK");
-      assertThat(shownName()).isEqualTo("CN=renewed");
+      assertThat(serverCertificateName()).isEqualTo("CN=renewed");
 
       Files.writeString(certificates.keyFile("server"), client.getPrivateKeyPEM());
       assertThat(server.client().wire("CONFIG", "SET", "tls-key-file", key))
@@ -319,18 +319,18 @@ class TlsTest {
               " - Unable to update TLS configuration: /nowhere: No such file or directory\r\n");
       assertThat(server.client().wire("CONFIG", "SET", "tls-ciphers", "nonsense"))
           .endsWith("tls-ciphers: unknown cipher or keyword 'nonsense'\r\n");
-      assertThat(shownName()).isEqualTo("CN=renewed");
+      assertThat(serverCertificateName()).isEqualTo("CN=renewed");
       assertThat(before.text("PING")).isEqualTo("PONG");
     }
   }
 
   @Test
-  void shouldReloadRenewedCertificatesByItselfWhenToldTo() throws Exception {
+  void shouldAutoReloadRenewedCertificatesWhenEnabled() throws Exception {
     try (InProcessServer server = serve("--tls-auto-reload-interval", "1");
         RespClient before = connect()) {
       certificates.write("server", certificates.issue("renewed", 10));
 
-      await().untilAsserted(() -> assertThat(shownName()).isEqualTo("CN=renewed"));
+      await().untilAsserted(() -> assertThat(serverCertificateName()).isEqualTo("CN=renewed"));
       assertThat(before.text("PING")).isEqualTo("PONG");
       assertThat(server.client().text("PING")).isEqualTo("PONG");
     }
@@ -349,7 +349,7 @@ class TlsTest {
   }
 
   @Test
-  void shouldReportWhenCertificatesExpireAndKeepAValidOneRatherThanAnExpiredOne() throws Exception {
+  void shouldReportCertificateExpiryAndRejectAnExpiredReplacement() throws Exception {
     String[] arguments = certificates.serving(port);
     certificates.write("server", certificates.issue("old", -2));
     try (InProcessServer server = InProcessServer.start(directory.resolve("data"), arguments)) {
@@ -366,13 +366,13 @@ class TlsTest {
       certificates.write("server", certificates.issue("old", -2));
       assertThat(server.client().wire("CONFIG", "SET", "tls-cert-file", file))
           .contains("the certificate 'CN=old' expired at ");
-      assertThat(shownName()).isEqualTo("CN=renewed");
+      assertThat(serverCertificateName()).isEqualTo("CN=renewed");
     }
   }
 
   @ParameterizedTest
   @CsvSource({"localhost, true", "127.0.0.1, false"})
-  void aReplicaShouldNameItsMasterUnlessThatIsAnAddress(String host, boolean named)
+  void aReplicaShouldSendSniForHostNamesButNotIpAddresses(String host, boolean named)
       throws Exception {
     try (ServerSocket master = new ServerSocket(0, 1, InetAddress.getByName(host));
         InProcessServer replica = serve("--tls-replication", "yes")) {
@@ -385,7 +385,7 @@ class TlsTest {
     }
   }
 
-  private String shownName() throws Exception {
+  private String serverCertificateName() throws Exception {
     try (SSLSocket socket = certificates.connect(port, client)) {
       X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];
       return shown.getSubjectX500Principal().getName();
@@ -393,7 +393,7 @@ class TlsTest {
   }
 
   @Test
-  void shouldOpenAndCloseItsTlsPortWhileItRuns() throws Exception {
+  void shouldOpenAndCloseTheTlsPortAtRuntime() throws Exception {
     try (InProcessServer server = serve("--tls-port", "0")) {
       RespClient admin = server.client();
       assertThat(admin.text("CONFIG", "SET", "tls-port", Integer.toString(port))).isEqualTo("OK");
@@ -409,15 +409,15 @@ class TlsTest {
 
   @Test
   @Tag("long")
-  void l7_hundredsOfStalledHandshakesShouldKeepNobodyOutAndHoldLittle() throws Exception {
+  void l7_stalledHandshakesShouldUseLittleMemoryAndNotBlockOtherClients() throws Exception {
     byte[] hello = clientHello();
     List<byte[]> beginnings =
-        List.of(longestUnfinished(), hello, Arrays.copyOf(hello, hello.length / 2), new byte[0]);
+        List.of(largestIncompleteHello(), hello, Arrays.copyOf(hello, hello.length / 2), new byte[0]);
     List<Socket> stalled = new ArrayList<>();
     try (InProcessServer server = serve()) {
       assertThat(ping(client)).isEqualTo("+PONG");
       for (byte[] beginning : beginnings) {
-        long before = heldBytes();
+        long before = usedHeapBytes();
         for (int i = 0; i < STALLED / beginnings.size(); i++) {
           Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
           socket.setSoTimeout(20_000);
@@ -426,7 +426,7 @@ class TlsTest {
         }
         // A later client still connects; by then the earlier input has been read.
         assertThat(ping(client)).isEqualTo("+PONG");
-        assertThat((heldBytes() - before) / (STALLED / beginnings.size()))
+        assertThat((usedHeapBytes() - before) / (STALLED / beginnings.size()))
             .as("held for each that sent %d bytes", beginning.length)
             .isLessThan(STALLED_BYTES_MAX);
       }
@@ -441,13 +441,13 @@ class TlsTest {
   }
 
   /** Returns heap usage. Off-heap buffers have a fixed size; an incomplete record occupies one. */
-  private static long heldBytes() {
+  private static long usedHeapBytes() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   /** Returns a 32 KB ClientHello in two records, with the last byte missing. */
-  private static byte[] longestUnfinished() {
+  private static byte[] largestIncompleteHello() {
     ByteBuffer bytes = ByteBuffer.allocate(2 * (5 + RECORD_BYTES) - 1);
     byte[] record = {22, 3, 1, RECORD_BYTES >> 8, 0};
     bytes.put(record).put(new byte[] {1, 0, 0x7f, 0}).position(5 + RECORD_BYTES).put(record);

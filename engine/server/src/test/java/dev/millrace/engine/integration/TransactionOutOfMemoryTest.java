@@ -49,7 +49,7 @@ class TransactionOutOfMemoryTest {
           "EXEC");
 
   @Test
-  void shouldQueueNothingAsRedisDoes() {
+  void shouldRefuseToQueueCommandsWhenOutOfMemoryAsRedisDoes() {
     try (RealRedis redis = RealRedis.start("--maxmemory", "1");
         InProcessServer ours = InProcessServer.start("--maxmemory", "1")) {
       assertThat(answers(ours.client())).isEqualTo(answers(redis.client()));

@@ -19,7 +19,7 @@ class TransactionStateTest {
   @TempDir Path directory;
 
   @Test
-  void shouldRefuseAnExecWhoseCommandsAreNotAllowedAnyMoreAsRedisDoes() {
+  void execShouldAbortIfQueuedCommandsAreNoLongerAllowed() {
     try (Conversation talk = new Conversation(directory, 2)) {
       queue(talk, "SET", "k", "1");
       talk.say(1, "CONFIG", "SET", "min-replicas-to-write", "2");
@@ -40,7 +40,7 @@ class TransactionStateTest {
   }
 
   @Test
-  void shouldRefuseAnExecWhenTheServerHasBecomeAReplicaMeanwhileAsRedisDoes() {
+  void execShouldAbortIfTheServerBecameAReplica() {
     try (Conversation talk = new Conversation(directory, 2)) {
       for (String[] command : new String[][] {{"GET", "k"}, {"SET", "k", "1"}, {"PING"}}) {
         String ours = execAfterDemotion(talk.ours(0), talk.ours(1), command);
@@ -61,7 +61,7 @@ class TransactionStateTest {
   }
 
   @Test
-  void shouldQueueSubcommandsWhoseNameIsThatOfACommandWhichEndsTransactions() {
+  void shouldQueueSubcommandsNamedReset() {
     try (Conversation talk = new Conversation(directory, 1)) {
       talk.say(0, "MULTI");
       assertThat(talk.say(0, "LATENCY", "RESET")).contains("QUEUED");
@@ -77,7 +77,7 @@ class TransactionStateTest {
   }
 
   @Test
-  void shouldCutABaseAskedForInATransactionOnlyAfterIt() throws Exception {
+  void bgrewriteaofInATransactionShouldStartAfterExec() throws Exception {
     try (InProcessServer server =
         InProcessServer.start(directory, "--appendonly", "yes", "--appendfsync", "always")) {
       RespClient client = server.client();
@@ -97,7 +97,7 @@ class TransactionStateTest {
   }
 
   @Test
-  void shouldEvictWhenTheLimitIsLoweredThoughNoCommandComes() {
+  void loweringMaxmemoryShouldEvictWithoutAnotherCommand() {
     try (InProcessServer server =
             InProcessServer.start(
                 directory,

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("server")
 class TransferFaultsTest {
-  private static final int CUTS = Integer.getInteger("millrace.cuts", 40);
+  private static final int DISCONNECTS = Integer.getInteger("millrace.cuts", 40);
   private static final int KILLS = Integer.getInteger("millrace.kills", 3);
   private static final long SEED = Long.getLong("millrace.cuts.seed", 20_261_130);
   private static final long MEGABYTE = 1 << 20;
@@ -52,7 +52,7 @@ class TransferFaultsTest {
   };
 
   @Test
-  void l1_aLinkThatBreaksAtAnyByteShouldContinueFromTheLogAfterTheLastWholeCommand()
+  void l1_aTransferBrokenAtAnyByteShouldResumeAfterTheLastCompleteCommand()
       throws Exception {
     SplittableRandom random = new SplittableRandom(SEED);
     try (InProcessServer master = InProcessServer.start(SMALL)) {
@@ -61,8 +61,8 @@ class TransferFaultsTest {
       awaitWritten(master, end);
       String id = master.infoField("replication", "master_replid");
       byte[] log = Segments.bytes(master.logDirectory());
-      TreeSet<Integer> cuts = edges(master.logDirectory(), log.length);
-      for (int i = 0; i < CUTS; i++) {
+      TreeSet<Integer> cuts = segmentBoundaries(master.logDirectory(), log.length);
+      for (int i = 0; i < DISCONNECTS; i++) {
         cuts.add(1 + random.nextInt(log.length - 1));
       }
       cuts.add(log.length);
@@ -90,7 +90,7 @@ class TransferFaultsTest {
 
   @Test
   @Tag("long")
-  void aMasterKilledWhileItSendsSegmentsShouldGoOnAfterItsRestart() throws Exception {
+  void aMasterKilledDuringSegmentTransferShouldResumeAfterRestart() throws Exception {
     SplittableRandom random = new SplittableRandom(SEED);
     try (LiveServer master = LiveServer.start(SMALL);
         SlowLink link = SlowLink.to(master.port(), FAST);
@@ -124,7 +124,7 @@ class TransferFaultsTest {
   }
 
   @Test
-  void l3_aSegmentDeletedWhileItIsSentShouldArriveWhole() throws Exception {
+  void l3_aSegmentDeletedDuringTransferShouldArriveIntact() throws Exception {
     try (InProcessServer master = InProcessServer.start(SMALL)) {
       Traffic.set(master.port(), "key", 3000, 1500, 3 * MEGABYTE);
       awaitWritten(master, master.offset());
@@ -144,7 +144,7 @@ class TransferFaultsTest {
 
   @Test
   @Tag("long")
-  void aSegmentCutShortWhileItIsSentShouldEndTheTransferAtOnceAndNotSpin() throws Exception {
+  void truncatingASegmentShouldAbortItsTransferWithoutSpinning() throws Exception {
     // The segment exceeds the socket buffers, so it is truncated in mid-transfer.
     try (LiveServer master =
         LiveServer.start(
@@ -175,17 +175,17 @@ class TransferFaultsTest {
             .atMost(Duration.ofSeconds(5))
             .until(() -> master.log().contains("the transfer from disk ended"));
         awaitNoTransfers(master);
-        long idleFrom = processorTicks(master);
+        long idleFrom = cpuTicks(master);
         Thread.sleep(1000);
         // A spinning sender would use all 100 ticks per second.
-        assertThat(processorTicks(master) - idleFrom).isLessThan(50);
+        assertThat(cpuTicks(master) - idleFrom).isLessThan(50);
       }
       assertThat(master.client().text("PING")).isEqualTo("PONG");
     }
   }
 
   /** Returns the offset of each segment boundary and the offsets on either side. */
-  private static TreeSet<Integer> edges(Path logDirectory, int end) throws IOException {
+  private static TreeSet<Integer> segmentBoundaries(Path logDirectory, int end) throws IOException {
     TreeSet<Integer> cuts = new TreeSet<>();
     for (Path segment : Segments.of(logDirectory)) {
       int start = (int) Segments.start(segment);
@@ -211,7 +211,7 @@ class TransferFaultsTest {
    * Returns the server's CPU time in 10 ms ticks. Excludes JIT compiler threads, which stay busy
    * for a while after load.
    */
-  private static long processorTicks(LiveServer server) throws IOException {
+  private static long cpuTicks(LiveServer server) throws IOException {
     Path all = Path.of("/proc/" + server.processId() + "/task");
     long sum = 0;
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(all)) {

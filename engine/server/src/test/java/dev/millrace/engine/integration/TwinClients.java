@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 final class TwinClients implements AutoCloseable {
   private static final int PAIRS = 4;
   private static final int PIPELINE = 200;
-  private static final int DAMAGED = 60;
+  private static final int MALFORMED = 60;
   private static final int MULTI = 60;
   private static final int ENCODING = 5;
   private static final int SCRIPT = 40;
@@ -143,7 +143,7 @@ final class TwinClients implements AutoCloseable {
         pair.inMulti = false;
         return step(List.of(arguments.chance(8) ? "DISCARD" : "EXEC"), Comparison.SAME);
       }
-      return made(grammar.scriptable(random));
+      return generateStep(grammar.scriptable(random));
     }
     if (arguments.chance(MULTI)) {
       pair.inMulti = true;
@@ -160,12 +160,12 @@ final class TwinClients implements AutoCloseable {
       command.addAll(form.make(arguments));
       return step(command, Comparison.SAME);
     }
-    return made(grammar.any(random));
+    return generateStep(grammar.any(random));
   }
 
-  private Step made(Form form) {
+  private Step generateStep(Form form) {
     List<Object> command = form.make(arguments);
-    if (!form.fragile() && arguments.chance(DAMAGED)) {
+    if (!form.fragile() && arguments.chance(MALFORMED)) {
       boolean any = form.comparison() == Comparison.SAME && command.size() > 1;
       int kind = any ? arguments.below(3) : 0;
       switch (kind) {
@@ -204,7 +204,7 @@ final class TwinClients implements AutoCloseable {
       }
       if (!Replies.same(our, their, step.comparison)
           && !AcceptedDifferences.covers(step.command, our, their)) {
-        differ(step, our, their);
+        reportDifference(step, our, their);
       }
     }
   }
@@ -220,7 +220,7 @@ final class TwinClients implements AutoCloseable {
     to.flush();
   }
 
-  private void differ(Step step, byte[] our, byte[] their) {
+  private void reportDifference(Step step, byte[] our, byte[] their) {
     List<String> words = step.command.stream().map(TwinClients::show).toList();
     String kind = words.getFirst().toUpperCase(Locale.ROOT);
     List<String> all = List.copyOf(history);

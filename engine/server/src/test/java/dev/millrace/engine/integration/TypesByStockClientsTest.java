@@ -61,7 +61,7 @@ class TypesByStockClientsTest {
   }
 
   @Test
-  void jedisShouldWorkOnListsAndWait() throws Exception {
+  void jedisShouldWorkOnListsAndBlockingPops() throws Exception {
     try (Jedis jedis = jedis()) {
       assertThat(jedis.rpush("l", "a", "b", "c")).isEqualTo(3);
       assertThat(jedis.lrange("l", 0, -1)).containsExactly("a", "b", "c");
@@ -141,7 +141,7 @@ class TypesByStockClientsTest {
   }
 
   @Test
-  void jedisShouldWorkOnBitsAndEstimates() {
+  void jedisShouldWorkOnBitmapsAndHyperLogLogs() {
     try (Jedis jedis = jedis()) {
       assertThat(jedis.setbit("bits", 100, true)).isFalse();
       assertThat(jedis.getbit("bits", 100)).isTrue();

@@ -62,7 +62,7 @@ class UnsupportedCommandTest {
     });
   }
 
-  private static void followUntilStuck(InProcessServer replica, ScriptedMaster master) {
+  private static void replicateUntilStuck(InProcessServer replica, ScriptedMaster master) {
     replica.follow(master.port());
     await().until(() -> replica.info("replication").containsKey("repl_stuck"));
     assertThat(replica.info("replication"))
@@ -77,10 +77,10 @@ class UnsupportedCommandTest {
         "MULTI;SET k half;" + LATER_OPTION + ";EXEC",
         "MULTI;SET k half;SET k;EXEC"
       })
-  void l5_aReplicaShouldStopBeforeItAndBePromotedOnlyByHand(String commands) {
+  void l5_aReplicaShouldStopAtAnUnsupportedCommandAndAllowOnlyManualPromotion(String commands) {
     try (ScriptedMaster master = sending(GOOD + ";" + commands + ";SET k later");
         InProcessServer replica = InProcessServer.start()) {
-      followUntilStuck(replica, master);
+      replicateUntilStuck(replica, master);
 
       assertThat(replica.infoField("replication", "repl_stuck_reason")).contains("'SET'");
       assertThat(replica.offset()).isEqualTo(START + bytes(GOOD).length);
@@ -102,7 +102,7 @@ class UnsupportedCommandTest {
         new String[] {"FT.DROPINDEX i DD", "_FT.DROP i", "FT.DEL i k", "OTHER.WRITE k"}) {
       try (ScriptedMaster master = sending(skipped + ";" + command);
           InProcessServer replica = InProcessServer.start("--skip-unsupported-types", "yes")) {
-        followUntilStuck(replica, master);
+        replicateUntilStuck(replica, master);
 
         assertThat(replica.offset()).isEqualTo(START + bytes(skipped).length);
         assertThat(replica.info("persistence"))
@@ -134,12 +134,12 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_aReplicaShouldStayStuckAcrossARestartWithoutItsMasterUntilItIsPromotedByHand() {
+  void l5_theStuckStateShouldSurviveARestartUntilManualPromotion() {
     try (InProcessServer replica = InProcessServer.start()) {
       int port;
       try (ScriptedMaster master = sending(GOOD + ";" + LATER_OPTION)) {
         port = master.port();
-        followUntilStuck(replica, master);
+        replicateUntilStuck(replica, master);
         replica.stop();
       }
       replica.restart();
@@ -157,21 +157,21 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_aDelayedReplicaShouldNotStoreIt() {
+  void l5_aDelayedReplicaShouldNotStoreAnUnsupportedCommand() {
     try (ScriptedMaster master = sending(GOOD + ";" + LATER_OPTION);
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "3600")) {
-      followUntilStuck(replica, master);
+      replicateUntilStuck(replica, master);
 
       assertThat(replica.offset()).isEqualTo(START + bytes(GOOD).length);
     }
   }
 
   @Test
-  void l5_aTransactionThatFailsOnlyInExecShouldNotBeServedUntilAFullSync() {
+  void l5_aPartiallyAppliedTransactionShouldDisableReadsUntilAFullSync() {
     // XCLAIM reads its options only when the group exists.
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
         InProcessServer replica = InProcessServer.start()) {
-      followUntilStuck(replica, master);
+      replicateUntilStuck(replica, master);
       assertThat(replica.offset()).isEqualTo(START + bytes(GOOD).length);
       assertThat(replica.client().wire("GET", "k")).startsWith("-MASTERDOWN");
 
@@ -186,10 +186,10 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_theRdbFileOfATornTransactionShouldNotResumeReplicationAfterARestart() {
+  void l5_anRdbWithAPartiallyAppliedTransactionShouldNotAllowPartialResync() {
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
         InProcessServer replica = InProcessServer.start("--appendonly", "no")) {
-      followUntilStuck(replica, master);
+      replicateUntilStuck(replica, master);
       replica.client().text("SAVE");
       replica.stop();
       replica.restart();
@@ -200,7 +200,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void theImportOfARedisAofShouldStopAndLeaveItUnchanged() throws IOException {
+  void anUnsupportedCommandShouldAbortAnImportAndLeaveTheAofUnchanged() throws IOException {
     Path aof = Files.createDirectory(directory.resolve("appendonlydir"));
     Files.writeString(
         aof.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.incr.aof seq 1 type i\n");
@@ -215,7 +215,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void anImportShouldStopAtAWriteThatFailsOrElseReportItAfterEveryRestart() throws IOException {
+  void aFailedWriteShouldAbortAnImportOrStayReportedIfSkipped() throws IOException {
     Files.write(
         directory.resolve("appendonly.aof"),
         bytes(GOOD + ";MULTI;INCR k;SET a b;EXEC;TS.ADD series 1 1"));
@@ -271,7 +271,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void ourOwnAofShouldOpenThoughAnEarlierReleaseStoredSuchACommand() throws IOException {
+  void shouldLoadAnAofInWhichAnEarlierReleaseStoredAnUnsupportedCommand() throws IOException {
     try (InProcessServer server = InProcessServer.start(directory)) {
       server.client().call("SET", "k", "old");
       server.stop();

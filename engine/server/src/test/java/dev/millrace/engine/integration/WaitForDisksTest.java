@@ -18,15 +18,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @Tag("server")
 class WaitForDisksTest {
-  private static final String NO_LOG =
+  private static final String AOF_DISABLED_ERROR =
       "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.";
 
   @ParameterizedTest
   @ValueSource(strings = {"always", "everysec"})
-  void itShouldWaitForTheDisksOfThisServerAndItsReplica(String fsync) {
+  void shouldWaitForLocalAndReplicaFsync(String fsync) {
     try (InProcessServer master =
             InProcessServer.start("--appendonly", "yes", "--appendfsync", fsync);
-        LiveServer replica = follow(master, "--appendonly", "yes", "--appendfsync", fsync)) {
+        LiveServer replica = startReplica(master, "--appendonly", "yes", "--appendfsync", fsync)) {
       Followers.awaitEqual(master, replica);
       RespClient client = master.client();
       client.text("SET", "k", "v");
@@ -39,9 +39,9 @@ class WaitForDisksTest {
 
   @Test
   @Tag("long")
-  void itShouldNotCountReplicasThatKeepNoLogOrDoNotSaySo() {
+  void shouldNotCountReplicasWithoutAnAofOrFsyncAcknowledgements() {
     try (InProcessServer master = InProcessServer.start("--appendonly", "yes");
-        LiveServer forgetful = follow(master, "--appendonly", "no");
+        LiveServer forgetful = startReplica(master, "--appendonly", "no");
         RealRedis stock = Followers.stock(master.port(), "--appendonly", "yes")) {
       Followers.awaitEqual(master, forgetful, stock);
       RespClient client = master.client();
@@ -52,7 +52,7 @@ class WaitForDisksTest {
   }
 
   @Test
-  void itShouldAnswerWhoWaitsForALogThatIsTurnedOff() {
+  void disablingTheAofShouldUnblockWaitersWithAnError() {
     try (InProcessServer server =
             InProcessServer.start("--appendonly", "yes", "--appendfsync", "no");
         RespClient waiting = RespClient.connect(server.port())) {
@@ -60,21 +60,21 @@ class WaitForDisksTest {
       assertThat(waiting.call("WAITAOF", "1", "0", "100")).isEqualTo(List.of(0L, 0L));
       waiting.send("WAITAOF", "1", "0", "0");
       server.client().text("CONFIG", "SET", "appendonly", "no");
-      assertThat(RespClient.render(waiting.read())).contains(NO_LOG);
-      assertThat(answer(waiting, "1", "0", "0")).contains(NO_LOG);
+      assertThat(RespClient.render(waiting.read())).contains(AOF_DISABLED_ERROR);
+      assertThat(waitAof(waiting, "1", "0", "0")).contains(AOF_DISABLED_ERROR);
       assertThat(waiting.call("WAITAOF", "0", "0", "0")).isEqualTo(List.of(0L, 0L));
     }
   }
 
   @Test
-  void itShouldSayWhatIsWrongWithItsArguments() {
+  void shouldRejectInvalidArgumentsAndNotBlockInATransaction() {
     try (InProcessServer server = InProcessServer.start("--appendonly", "yes")) {
       RespClient client = server.client();
-      assertThat(answer(client, "2", "0", "0"))
+      assertThat(waitAof(client, "2", "0", "0"))
           .contains("ERR value is out of range, value must between 0 and 1");
-      assertThat(answer(client, "0", "-1", "0"))
+      assertThat(waitAof(client, "0", "-1", "0"))
           .contains("ERR value is out of range, must be positive");
-      assertThat(answer(client, "0", "0", "-1")).contains("ERR timeout is negative");
+      assertThat(waitAof(client, "0", "0", "-1")).contains("ERR timeout is negative");
       client.text("MULTI");
       client.text("SET", "k", "v");
       client.text("WAITAOF", "0", "1", "0");
@@ -82,11 +82,11 @@ class WaitForDisksTest {
     }
   }
 
-  private static String answer(RespClient client, String local, String replicas, String millis) {
+  private static String waitAof(RespClient client, String local, String replicas, String millis) {
     return RespClient.render(client.call("WAITAOF", local, replicas, millis));
   }
 
-  private static LiveServer follow(Peer master, String... arguments) {
+  private static LiveServer startReplica(Peer master, String... arguments) {
     LiveServer replica = LiveServer.start(arguments);
     replica.client().text("REPLICAOF", "127.0.0.1", Integer.toString(master.port()));
     return replica;

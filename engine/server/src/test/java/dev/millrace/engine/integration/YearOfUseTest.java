@@ -47,14 +47,14 @@ class YearOfUseTest {
       int day, long residentBytes, long mappings, long descriptors, long threads, long diskBytes) {}
 
   @Test
-  void memoryMappingsDescriptorsThreadsAndDiskShouldStayAsTheyAre() throws Exception {
+  void memoryMappingsDescriptorsThreadsAndDiskUsageShouldNotGrow() throws Exception {
     List<Footprint> days = new ArrayList<>();
     try (LiveServer master = LiveServer.startWithResidentHeap(192, SETTINGS);
         RealRedis replica = Followers.stock(master.port())) {
       for (int day = 1; day <= DAYS; day++) {
         Followers.takeAway(master, replica);
         write(master.port(), day);
-        takeBase(master);
+        rewriteAof(master);
         Signals.thaw(replica.processId());
         Followers.awaitEqual(master, replica);
         days.add(footprint(master, day));
@@ -90,7 +90,7 @@ class YearOfUseTest {
     }
   }
 
-  private static void takeBase(LiveServer master) {
+  private static void rewriteAof(LiveServer master) {
     long before = master.infoNumber("persistence", "aof_rewrites");
     master.client().text("BGREWRITEAOF");
     await()

@@ -57,7 +57,7 @@ class ClientMemoryTest {
 
   /** The server's heap is small, and exhausting it terminates the process. */
   @Test
-  void l7_oneCommandFillsNoHeapWithWhatTheServerRemembers() {
+  void l7_oneCommandShouldNotExhaustTheHeapWithClientState() {
     Object[] many = new Object[(int) (Runtime.getRuntime().maxMemory() / 16 / 100) + 10];
     Arrays.fill(many, "0");
     try (InProcessServer server = start()) {
@@ -75,7 +75,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void l7_aReplyWithoutEndIsCutOffAtTheLimitAndItsClientClosed() {
+  void l7_anUnboundedReplyShouldDisconnectTheClientAtTheOutputLimit() {
     try (InProcessServer server = start("--client-output-buffer-limit", "normal 1mb 0 0")) {
       server.client().call("HSET", "hash", "f", VALUE);
       server.client().call("SADD", "set", VALUE);
@@ -94,7 +94,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void l7_aReplyOverTheLimitIsNotSentInPart() {
+  void l7_aReplyOverTheLimitShouldNotBePartiallySent() {
     try (InProcessServer server = start("--client-output-buffer-limit", "normal 100kb 0 0");
         RespClient client = RespClient.connect(server.port())) {
       client.call("SET", "k", VALUE);
@@ -105,7 +105,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void shouldCloseTheClientsThatTakeMostWhenAllTakeTooMuch() {
+  void shouldEvictTheLargestClientsWhenOverMaxmemoryClients() {
     try (InProcessServer server = start("--maxmemory-clients", "1mb");
         RespClient large = named(server, "large");
         RespClient small = named(server, "small");
@@ -132,7 +132,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void shouldTellWhatAClientHasSentAndWhatWaitsForIt() {
+  void clientListShouldReportQueryBufferAndMultiMemory() {
     try (InProcessServer server = start();
         RespClient sender = named(server, "sender");
         RespClient watcher = named(server, "watcher")) {
@@ -151,7 +151,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void shouldEvictKeysForWhatWaitsForClients() {
+  void clientBuffersShouldCountTowardsKeyEviction() {
     try (InProcessServer server =
             start("--maxmemory", "10mb", "--maxmemory-policy", "allkeys-random");
         RespClient sender = named(server, "sender")) {
@@ -168,7 +168,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void shouldEvictForNoReplyThatHasLeft() {
+  void repliesAlreadySentShouldNotCauseEviction() {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no")) {
       RespClient client = server.client();
       long limit = usedMemory(client) + 100 * 1024;
@@ -185,7 +185,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void shouldRefuseForNoRequestsThatAreBeingCarriedOut() {
+  void requestsBeingExecutedShouldNotCauseOomErrors() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       long limit = usedMemory(client) + 300 * 1024;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class HeapGuardTest {
   private static final long MAX = 1000;
 
-  private long kept;
+  private long liveBytes;
   private long garbage;
   private int collections;
   private long nowMillis;
@@ -26,7 +26,7 @@ class HeapGuardTest {
 
             @Override
             public long heapUsedBytes() {
-              return kept + garbage;
+              return liveBytes + garbage;
             }
 
             @Override
@@ -37,7 +37,7 @@ class HeapGuardTest {
           });
 
   @Test
-  void shouldLookPastTheGarbageBeforeItRefusesAnything() {
+  void shouldCollectGarbageBeforeRejectingAnything() {
     garbage = 900;
     guard.tick(nowMillis);
     assertThat(collections).isOne();
@@ -46,25 +46,25 @@ class HeapGuardTest {
   }
 
   @Test
-  void shouldRefuseWhatAddsToItThenNewClientsToo() {
-    kept = 810;
+  void shouldRejectHeapGrowingCommandsFirstAndThenNewClients() {
+    liveBytes = 810;
     guard.tick(nowMillis);
     assertThat(refuses("subscribe")).isTrue();
     assertThat(refuses("unsubscribe")).isFalse();
     assertThat(refuses("get")).isFalse();
     assertThat(guard.refusal(command("get"), Asked.TO_QUEUE)).startsWith("OOM ");
     assertThat(guard.admitsClients()).isTrue();
-    kept = 860;
+    liveBytes = 860;
     nowMillis += 10_000;
     guard.tick(nowMillis);
     assertThat(guard.admitsClients()).isFalse();
   }
 
   @Test
-  void shouldGoOnWhenThereIsRoomAgainAndNotCollectAtEveryTickMeanwhile() {
-    kept = 900;
+  void shouldRateLimitCollectionsAndRecoverOnceHeapIsFree() {
+    liveBytes = 900;
     guard.tick(nowMillis);
-    kept = 100;
+    liveBytes = 100;
     for (int i = 0; i < 99; i++) {
       nowMillis += 100;
       guard.tick(nowMillis);

@@ -54,7 +54,7 @@ class MemoryFactsTest {
   }
 
   @Test
-  void shouldCountKeysAndThoseBeingLoadedBesideThem() {
+  void shouldCountBothTheCurrentAndTheLoadingDataset() {
     long before = facts.datasetBytes();
     fixture.fill(100);
     long filled = facts.datasetBytes();
@@ -67,7 +67,7 @@ class MemoryFactsTest {
   }
 
   @Test
-  void shouldTellReplicasFromOtherClients() {
+  void shouldCountReplicasSeparatelyFromOtherClients() {
     Client client = fixture.dataset.newObeyedClient(1);
     fixture.clients.add(client);
     long bytes = facts.clientBytes();
@@ -79,7 +79,7 @@ class MemoryFactsTest {
   }
 
   @Test
-  void shouldRememberTheMostThatAllOfItTook() {
+  void shouldTrackPeakMemoryUsage() {
     long before = peak.usedBytes();
     streamBytes = 70_000;
     peak.look();

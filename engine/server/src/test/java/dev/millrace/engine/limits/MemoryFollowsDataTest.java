@@ -58,7 +58,7 @@ class MemoryFollowsDataTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldReturnTheSlabsOfNineTenthsThatWereDeleted(Kind kind) throws ConfigException {
+  void shouldReleaseSlabsAfterNinetyPercentOfTheDataIsDeleted(Kind kind) throws ConfigException {
     KeyHashing hashing = kind == Kind.KEYS_BY_SLOT ? SlotHashing.KEYS : KeyHashing.PLAIN;
     try (CommandRunner runner = new CommandRunner(hashing, 1)) {
       SlabAllocator memory = runner.memory();

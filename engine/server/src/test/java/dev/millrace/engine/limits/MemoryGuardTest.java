@@ -30,7 +30,7 @@ class MemoryGuardTest {
   private boolean replica;
   private boolean streamHasRoom = true;
   private boolean snapshotCongested;
-  private int timesTold;
+  private int notifications;
   private final MemoryRoom room =
       new MemoryRoom(fixture.config, clients, () -> otherBytes, () -> replica, loading);
   private final MemoryGuard guard =
@@ -40,7 +40,7 @@ class MemoryGuardTest {
           fixture.clients,
           () -> streamHasRoom,
           () -> snapshotCongested,
-          () -> timesTold++);
+          () -> notifications++);
 
   @BeforeEach
   void fill() {
@@ -55,7 +55,7 @@ class MemoryGuardTest {
   }
 
   @Test
-  void shouldRefuseWhatMayNeedMemoryWhenNoKeyMayGo() throws ConfigException {
+  void shouldRejectDenyoomCommandsUnderNoeviction() throws ConfigException {
     set("maxmemory", used());
     assertThat(guard.refusal(WRITING, Asked.TO_RUN)).as("at the limit").isNull();
     set("maxmemory", used() - 1);
@@ -66,18 +66,18 @@ class MemoryGuardTest {
   }
 
   @Test
-  void shouldMakeRoomBeforeTheCommandAndSayWhatWent() throws ConfigException {
+  void shouldEvictBeforeTheCommandAndNotifyTheListener() throws ConfigException {
     set("maxmemory-policy", "allkeys-random");
     set("maxmemory", used() * 9 / 10);
     assertThat(guard.refusal(WRITING, Asked.TO_RUN)).isNull();
-    assertThat(timesTold).isOne();
+    assertThat(notifications).isOne();
     finish();
     assertThat(used()).isLessThanOrEqualTo(room.bytes());
     assertThat(fixture.keys().size()).isBetween(KEYS / 2L, KEYS - 1L);
   }
 
   @Test
-  void l7_shouldEvictNothingUntilACongestedSnapshotHasRoom() throws ConfigException {
+  void l7_shouldNotEvictWhileTheSnapshotIsCongested() throws ConfigException {
     snapshotCongested = true;
     set("maxmemory", used() / 2);
     assertThat(guard.refusal(WRITING, Asked.TO_RUN)).as("with noeviction").startsWith("OOM ");
@@ -93,7 +93,7 @@ class MemoryGuardTest {
   }
 
   @Test
-  void shouldMakeRoomUnderALowerLimitThoughNoCommandComes() throws ConfigException {
+  void shouldEvictInTheBackgroundWhenTheLimitIsLowered() throws ConfigException {
     set("maxmemory-policy", "allkeys-random");
     finish();
     assertThat(fixture.keys().size()).as("without a limit").isEqualTo(KEYS);
@@ -108,7 +108,7 @@ class MemoryGuardTest {
   }
 
   @Test
-  void shouldLeaveTheDatasetToPausedClientsAsItIs() throws ConfigException {
+  void shouldNotEvictWhileClientsArePaused() throws ConfigException {
     set("maxmemory-policy", "allkeys-random");
     set("maxmemory", 1);
     long now = fixture.dataset.clock.getAsLong();
@@ -122,7 +122,7 @@ class MemoryGuardTest {
   }
 
   @Test
-  void shouldCountClientsAndWhatTheServerKeepsForThemToo() throws ConfigException {
+  void shouldCountClientMemoryAndOverheadTowardsTheLimit() throws ConfigException {
     set("maxmemory", 1_000_000);
     assertThat(room.bytes()).isEqualTo(1_000_000);
     otherBytes = 300_000;
@@ -135,7 +135,7 @@ class MemoryGuardTest {
   }
 
   @Test
-  void shouldLimitNeitherAReplicaNorWhatIsBeingLoaded() throws ConfigException {
+  void shouldIgnoreMaxmemoryOnAReplicaAndWhileLoading() throws ConfigException {
     set("maxmemory", 1);
     replica = true;
     assertThat(room.bytes()).isEqualTo(Long.MAX_VALUE);

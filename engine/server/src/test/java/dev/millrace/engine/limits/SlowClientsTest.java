@@ -88,7 +88,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void aPipelineThatIsWrittenWholeShouldBeAnsweredAfterAHalfCloseOfAUnixSocket() throws Exception {
+  void aPipelineShouldGetAllRepliesAfterAUnixSocketHalfClose() throws Exception {
     Path socket = directory.resolve("s");
     try (InProcessServer _ = start("--unixsocket", socket.toString());
         SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
@@ -102,7 +102,7 @@ class SlowClientsTest {
 
   @Test
   @Tag("long")
-  void aHighOutputLimitShouldNotStopAPipelineBelowIt() {
+  void aPipelineBelowTheOutputLimitShouldComplete() {
     try (InProcessServer server = start("--client-output-buffer-limit", "normal 1gb 0 0")) {
       server.client().sendRaw(gets(3 * GETS));
       skipReplies(server.client(), 3 * GETS);
@@ -130,7 +130,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void aMessageShouldNotCloseAClientWhosePipelineIsHeldBack() {
+  void aPubSubMessageShouldNotDisconnectAClientUnderBackpressure() {
     try (InProcessServer server = start("--client-output-buffer-limit", "pubsub 0 0 0")) {
       RespClient subscriber = server.connect();
       subscriber.call("HELLO", "3");
@@ -146,7 +146,7 @@ class SlowClientsTest {
 
   @ParameterizedTest
   @CsvSource({"java,TLSv1.2", "java,TLSv1.3", "boringssl,TLSv1.2", "boringssl,TLSv1.3"})
-  void commandsBehindSaveShouldRunAndBeAnsweredAfterAHalfClose(String engine, String protocol)
+  void commandsPipelinedAfterSaveShouldCompleteDespiteAHalfClose(String engine, String protocol)
       throws Exception {
     Certificates certificates = new Certificates(directory);
     int port = ServerProcess.freePort();
@@ -167,7 +167,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void unreadRepliesAndTheRequestsBehindThemShouldCostNoKeyAndStayBounded() {
+  void unreadRepliesAndQueuedRequestsShouldStayBoundedAndEvictNoKeys() {
     try (InProcessServer server = start("--maxmemory-policy", "allkeys-lru")) {
       long used = server.infoNumber("memory", "used_memory");
       server.client().call("CONFIG", "SET", "maxmemory", Long.toString(used + (4 << 20)));

@@ -25,7 +25,7 @@ class WriteGuardTest {
   }
 
   @Test
-  void shouldAnswerPingAsWritesWhileTheDiskIsFull() {
+  void shouldRejectPingAndWritesWhileTheDiskIsFull() {
     assertThat(guard.refusal(PING, Asked.TO_RUN)).as("for want of replicas").isNull();
     journal = JournalState.DISK_FULL;
     String full = "MISCONF Errors writing to the AOF file: No space left on device";
@@ -37,7 +37,7 @@ class WriteGuardTest {
   }
 
   @Test
-  void shouldLetScriptsAndQueuedCommandsSayPing() {
+  void shouldAllowPingFromScriptsAndExec() {
     journal = JournalState.DISK_FULL;
     assertThat(guard.refusal(PING, Asked.INDIRECTLY)).isNull();
     assertThat(guard.refusal(SET, Asked.INDIRECTLY)).startsWith("MISCONF");

@@ -32,7 +32,7 @@ class FileDescriptorsTest {
   @EnumSource(
       value = TransportChoice.class,
       names = {"IO_URING", "EPOLL", "NIO"})
-  void l7_withoutFileDescriptorsItServesItsClientsAndDoesNotSpin(TransportChoice transport)
+  void l7_shouldKeepServingWithoutSpinningWhenOutOfFileDescriptors(TransportChoice transport)
       throws Exception {
     List<String> command =
         List.of(

@@ -43,7 +43,7 @@ class ListenersTest {
     "* ::1, 0.0.0.0 ::1",
     "::, ::"
   })
-  void theIpv6WildcardShouldBeIpv6OnlyBesideSingleIpv4Addresses(String bind, String sockets)
+  void theIpv6WildcardShouldBeIpv6OnlyIfSpecificIpv4AddressesAreBound(String bind, String sockets)
       throws IOException {
     List<String> chosen = new ArrayList<>();
     for (BindName name : BindName.of(List.of(bind.split(" ")))) {
@@ -55,7 +55,7 @@ class ListenersTest {
 
   @ParameterizedTest
   @EnumSource
-  void anOptionalAddressMayBeMissingButNotHeldByAnotherServer(TransportChoice transport)
+  void startupShouldFailIfAnOptionalAddressIsInUse(TransportChoice transport)
       throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.2"))) {
       assertThatThrownBy(() -> serve(transport, other.getLocalPort(), "-127.0.0.2 127.0.0.3"))

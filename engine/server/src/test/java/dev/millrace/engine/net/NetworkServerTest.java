@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class NetworkServerTest {
   private static final String PING = "*1\r\n$4\r\nPING\r\n";
 
-  private static Connection only(FakeExecutor server) {
+  private static Connection onlyConnection(FakeExecutor server) {
     await().until(() -> !server.connected.isEmpty());
     return Objects.requireNonNull(server.connected.peek());
   }
@@ -60,7 +60,7 @@ class NetworkServerTest {
     Awaitility.reset();
   }
 
-  private static void untilGone(FakeExecutor server, int clients) {
+  private static void awaitDisconnects(FakeExecutor server, int clients) {
     await().until(() -> server.disconnected.size() == clients);
   }
 
@@ -84,7 +84,7 @@ class NetworkServerTest {
       for (RawClient client : clients) {
         client.close();
       }
-      untilGone(server, 20);
+      awaitDisconnects(server, 20);
     }
   }
 
@@ -130,7 +130,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldCarryOutWhatCameBeforeTheClientStoppedSending(TransportChoice transport)
+  void shouldExecuteCommandsReceivedBeforeAHalfClose(TransportChoice transport)
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
       try (RawClient client = new RawClient(server.server.port())) {
@@ -140,14 +140,14 @@ class NetworkServerTest {
         assertThat(client.rest(RawClient.PATIENCE_MILLIS))
             .isEqualTo(new RawClient.Answer(expected, true));
       }
-      untilGone(server, 1);
+      awaitDisconnects(server, 1);
       assertThat(server.commands.get()).isEqualTo(3001);
     }
   }
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldForgetAClientThatResets(TransportChoice transport) throws Exception {
+  void shouldCleanUpAfterAConnectionReset(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
       for (int i = 0; i < 20; i++) {
         RawClient client = new RawClient(server.server.port());
@@ -158,7 +158,7 @@ class NetworkServerTest {
         client.socket.setOption(StandardSocketOptions.SO_LINGER, 0);
         client.close();
       }
-      untilGone(server, 20);
+      awaitDisconnects(server, 20);
     }
   }
 
@@ -171,21 +171,21 @@ class NetworkServerTest {
       RawClient.Answer answer = client.rest(RawClient.PATIENCE_MILLIS);
       assertThat(answer.closed()).isTrue();
       assertThat(answer.text()).hasSize("$2000000\r\n\r\n+OK\r\n".length() + 2_000_000);
-      untilGone(server, 1);
+      awaitDisconnects(server, 1);
       assertThat(server.commands.get()).isEqualTo(2);
     }
   }
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_whatAClientDoesNotReadIsOutstanding(TransportChoice transport) throws Exception {
+  void l7_unreadRepliesShouldCountAsOutstandingBytes(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       int commands = 20;
       for (int i = 0; i < commands; i++) {
         client.send("BIG 1000000\r\n");
       }
-      Connection connection = only(server);
+      Connection connection = onlyConnection(server);
       await().until(() -> connection.bytesOutstanding() > 2 << 20);
       assertThat(connection.isWritable()).isFalse();
       CountDownLatch below = new CountDownLatch(1);
@@ -202,7 +202,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_aFullRingStopsReadingAndLosesNothing(TransportChoice transport) throws Exception {
+  void l7_aFullRingShouldPauseReadsWithoutLosingRequests(TransportChoice transport) throws Exception {
     NetworkOptions options = NetworkOptions.on(List.of("127.0.0.1"), 0, 2).with(transport);
     try (FakeExecutor server = new FakeExecutor(options, 2, false)) {
       server.nap = new CountDownLatch(1);
@@ -218,18 +218,18 @@ class NetworkServerTest {
         assertThat(clients.get(i).read(expected.length())).isEqualTo(expected);
         clients.get(i).close();
       }
-      untilGone(server, 12);
+      awaitDisconnects(server, 12);
     }
   }
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_requestsBehindABatchThatIsHeldStayInTheSocket(TransportChoice transport)
+  void l7_requestsAfterASuspendedBatchShouldStayInTheSocket(TransportChoice transport)
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       client.send("HOLD\r\n");
-      Connection connection = only(server);
+      Connection connection = onlyConnection(server);
       await().until(() -> server.commands.get() == 1);
       client.socket.setSendBufferSize(1 << 16);
       int pings = 300_000;
@@ -254,7 +254,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldReportTheEndOfAClientWhoseBatchIsHeld(TransportChoice transport) throws Exception {
+  void shouldReportADisconnectWhileABatchIsSuspended(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
       // Disconnect before and after the batch is suspended, with and without a queued command.
       for (int i = 0; i < 20; i++) {
@@ -268,7 +268,7 @@ class NetworkServerTest {
           client.send(PING);
         }
         client.close();
-        untilGone(server, i + 1);
+        awaitDisconnects(server, i + 1);
       }
     }
   }
@@ -278,13 +278,13 @@ class NetworkServerTest {
   void shouldCloseAConnectionOnDemandFromAnyThread(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
-      Connection connection = only(server);
+      Connection connection = onlyConnection(server);
       assertThat(connection.remoteAddress()).isEqualTo("127.0.0.1:" + client.socket.getLocalPort());
       assertThat(connection.localAddress()).isEqualTo("127.0.0.1:" + server.server.port());
       assertThat(connection.isOpen()).isTrue();
       connection.close();
       assertThat(client.rest(RawClient.PATIENCE_MILLIS)).isEqualTo(new RawClient.Answer("", true));
-      untilGone(server, 1);
+      awaitDisconnects(server, 1);
       assertThat(connection.isOpen()).isFalse();
       connection.close();
     }
@@ -300,7 +300,7 @@ class NetworkServerTest {
       byte[] content = new byte[1 << 20];
       random.nextBytes(content);
       ByteBuffer view = block.view().put(content);
-      Connection connection = only(server);
+      Connection connection = onlyConnection(server);
       AtomicInteger released = new AtomicInteger();
       int slices = 0;
       for (int from = 0; from < content.length; slices++) {
@@ -314,7 +314,7 @@ class NetworkServerTest {
       await().until(() -> released.get() == all && connection.bytesOutstanding() == 0);
       // Slices dropped after a disconnect are released too.
       client.socket.close();
-      untilGone(server, 1);
+      awaitDisconnects(server, 1);
       connection.write(view.duplicate().limit(100).position(0), released::incrementAndGet);
       await().until(() -> released.get() == all + 1);
     }
@@ -322,14 +322,14 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldLendTheSocketAfterWhatWasSentBefore(TransportChoice transport, @TempDir Path directory)
+  void takeSocketShouldWaitForPendingOutput(TransportChoice transport, @TempDir Path directory)
       throws Exception {
     Path path = Files.writeString(directory.resolve("part"), "0123456789".repeat(100_000));
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port());
         FileChannel file = FileChannel.open(path)) {
       client.send("BIG 500000\r\n");
-      Connection connection = only(server);
+      Connection connection = onlyConnection(server);
       // Wait for the reply to be sent, because takeSocket() drains only earlier output.
       await().until(() -> server.server.traffic().bytesWritten() >= 500_000);
       Thread reader = new Thread(() -> readQuietly(client, 500_000));
@@ -369,14 +369,14 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldEndALentSocketWhenTheConnectionIsClosed(TransportChoice transport) throws Exception {
+  void closingTheConnectionShouldShutDownATakenSocket(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
-      Connection connection = only(server);
+      Connection connection = onlyConnection(server);
       try (TakenSocket taken = connection.takeSocket().get(10, TimeUnit.SECONDS)) {
         connection.close();
         assertThat(client.rest(RawClient.PATIENCE_MILLIS).closed()).isTrue();
-        untilGone(server, 1);
+        awaitDisconnects(server, 1);
         assertThat(taken.connection()).isSameAs(connection);
       }
       assertThat(connection.takeSocket()).failsWithin(Duration.ofSeconds(10));
@@ -384,7 +384,7 @@ class NetworkServerTest {
   }
 
   @Test
-  void shouldListenOnSeveralAddressesAndPassOverOptionalOnesThatAreNotHere() throws Exception {
+  void shouldBindSeveralAddressesAndSkipUnavailableOptionalOnes() throws Exception {
     NetworkOptions options =
         NetworkOptions.on(List.of("127.0.0.1", "-192.0.2.77", "127.0.0.2"), 0, 1);
     try (FakeExecutor server = new FakeExecutor(options, 16, false)) {
@@ -405,7 +405,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldSendAwayWhoComesFromElsewhereInProtectedMode(TransportChoice transport)
+  void protectedModeShouldRejectNonLoopbackClients(TransportChoice transport)
       throws Exception {
     NetworkOptions options = NetworkOptions.on(List.of("*"), 0, 1).with(transport);
     try (FakeExecutor server = new FakeExecutor(options, 16, false)) {
@@ -440,23 +440,23 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldReportTheEndOfABlockedClientBehindItsRequests(TransportChoice transport)
+  void shouldDetectDisconnectOfABlockedClientWithQueuedRequests(TransportChoice transport)
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
       try (RawClient client = new RawClient(server.server.port())) {
         client.send("PARK\r\n");
         await().until(() -> server.commands.get() == 1);
         client.send(PING.repeat(2 * RequestQueue.BATCH_COMMANDS));
-        await().until(() -> only(server).bytesRead() > RequestQueue.BATCH_COMMANDS * 14L);
+        await().until(() -> onlyConnection(server).bytesRead() > RequestQueue.BATCH_COMMANDS * 14L);
         client.send(PING.repeat(5 * RequestQueue.BATCH_COMMANDS));
       }
-      untilGone(server, 1);
+      awaitDisconnects(server, 1);
     }
   }
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldListenOnTheSamePortAgainAndKeepItsClients(TransportChoice transport) throws Exception {
+  void rebindingShouldKeepExistingConnections(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient before = new RawClient(server.server.port())) {
       int port = server.server.port();
@@ -471,17 +471,17 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_aHalfClosedClientThatDoesNotReadShouldStayAClientThatCanBeClosed(
+  void l7_aHalfClosedClientWithUnreadRepliesShouldRemainClosable(
       TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       client.send("BIG 20000000\r\n").socket.shutdownOutput();
-      Connection connection = only(server);
+      Connection connection = onlyConnection(server);
       await().until(() -> connection.bytesOutstanding() > 0 && connection.intake().dependsOnWait());
       await().during(Duration.ofMillis(100)).until(server.disconnected::isEmpty);
       connection.close();
       await().until(() -> connection.bytesOutstanding() == 0);
-      untilGone(server, 1);
+      awaitDisconnects(server, 1);
     }
   }
 
@@ -498,7 +498,7 @@ class NetworkServerTest {
   }
 
   @Test
-  void shouldNotStartOnAnAddressThatIsNotHere() {
+  void startupShouldFailOnAnUnavailableAddress() {
     NetworkOptions options = NetworkOptions.on(List.of("127.0.0.1", "192.0.2.77"), 0, 1);
     assertThat(catchThrowable(() -> new FakeExecutor(options, 16, false)))
         .isInstanceOf(IOException.class);

@@ -77,7 +77,7 @@ class OfferingTest {
   }
 
   @Test
-  void everyLightPollShouldBeHandedOverAtOnceOnTheLoopsOwnCore() {
+  void lightLoadShouldWakeTheExecutorOnTheEventLoopsCore() {
     serve(REQUESTS, RARELY);
 
     assertThat(loans).isEqualTo(REQUESTS);
@@ -86,7 +86,7 @@ class OfferingTest {
   }
 
   @Test
-  void oneWakeUpShouldServeAllClientsOfAPollAndNoneAnEmptyPoll() {
+  void shouldWakeTheExecutorOncePerNonEmptyPoll() {
     for (int client = 0; client < 20; client++) {
       offering.offered(1, 100, RARELY, now);
     }
@@ -98,7 +98,7 @@ class OfferingTest {
   }
 
   @Test
-  void manyCommandsOrManyBytesShouldGoToAnotherCoreAndSoShouldSmallPollsSoonAfter() {
+  void largeBatchesShouldTemporarilyMoveExecutionToAnotherCore() {
     offering.offered(Offering.COMMANDS_ON_THIS_CORE + 1, 100, RARELY, now);
     offering.handOver();
     serve(1, RARELY);
@@ -115,7 +115,7 @@ class OfferingTest {
   }
 
   @Test
-  void nothingShouldBeLentWhenTheDirectiveForbidsIt() {
+  void shouldNotLendTheCoreWhenDisabled() {
     mayLend = false;
     serve(10, RARELY);
 
@@ -124,7 +124,7 @@ class OfferingTest {
   }
 
   @Test
-  void aContendedCoreShouldDelayLessThanOnePercentOfTheTimeAndBeLentAgainWhenItIsFree() {
+  void coreLendingShouldBackOffUnderContentionAndResumeAfterwards() {
     long start = now;
     loanNanos = 3000 * MICROS;
     serve(REQUESTS, RARELY);
@@ -138,7 +138,7 @@ class OfferingTest {
   }
 
   @Test
-  void oneSlowCommandShouldBeForgiven() {
+  void oneSlowCommandShouldNotDisableCoreLending() {
     loanNanos = TimeUnit.SECONDS.toNanos(5);
     serve(1, RARELY);
     loanNanos = QUICK_LOAN;
@@ -159,7 +159,7 @@ class OfferingTest {
   }
 
   @Test
-  void nobodyShouldPollForADeepPipelineOrALargeValue() {
+  void shouldNotBusyPollForADeepPipelineOrALargeValue() {
     pollNanos = 200 * MICROS;
     serve(REQUESTS, 100 * MICROS);
 

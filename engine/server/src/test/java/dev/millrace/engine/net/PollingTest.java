@@ -15,7 +15,7 @@ class PollingTest {
   private final Polling polling = new Polling(now);
 
   /** Advances the clock, in 5 µs steps while the loop is polling. */
-  private void pass(long micros) {
+  private void advanceClock(long micros) {
     long end = now + micros * MICROS;
     while (now - end < 0 && polling.goesOn(now)) {
       now += 5 * MICROS;
@@ -28,13 +28,13 @@ class PollingTest {
    */
   private boolean request(long replyMicrosIfPolled, long thinkMicros) {
     boolean polled = polling.begin(now, now + LIMIT);
-    pass(polled ? replyMicrosIfPolled : 40);
+    advanceClock(polled ? replyMicrosIfPolled : 40);
     polling.replied(now);
-    pass(thinkMicros);
+    advanceClock(thinkMicros);
     return polled;
   }
 
-  private long polledOfMany(long replyMicrosIfPolled, long thinkMicros) {
+  private long countPolledRequests(long replyMicrosIfPolled, long thinkMicros) {
     long polled = 0;
     for (int i = 0; i < REQUESTS; i++) {
       polled += request(replyMicrosIfPolled, thinkMicros) ? 1 : 0;
@@ -43,12 +43,12 @@ class PollingTest {
   }
 
   @Test
-  void aQuickClientShouldNeverFindTheServerAsleep() {
-    assertThat(polledOfMany(10, 30)).isEqualTo(REQUESTS);
+  void shouldAlwaysPollForAFastClient() {
+    assertThat(countPolledRequests(10, 30)).isEqualTo(REQUESTS);
   }
 
   @Test
-  void itShouldEndAtTheDeadlineHoweverManyRepliesCome() {
+  void repliesShouldNotExtendThePollingDeadline() {
     assertThat(polling.goesOn(now)).as("before any request").isFalse();
     assertThat(polling.begin(now, now + LIMIT)).isTrue();
     polling.replied(now + LIMIT - 2);
@@ -58,30 +58,30 @@ class PollingTest {
   }
 
   @Test
-  void aClientThatAlwaysComesTooLateShouldCostAThirtiethOfTheTimeAtMost() {
+  void pollingForASlowClientShouldWasteAtMostOneThirtiethOfTheTime() {
     long start = now;
-    long polled = polledOfMany(10, 150);
+    long polled = countPolledRequests(10, 150);
     assertThat(polled * LIMIT).isBetween(LIMIT, (now - start) / 30);
   }
 
   @Test
-  void anExecutorThatLosesItsProcessorByYieldingShouldLoseAThirtiethOfTheTimeAtMost() {
+  void pollingUnderCpuContentionShouldWasteAtMostOneThirtiethOfTheTime() {
     long start = now;
-    long polled = polledOfMany(3000, 30);
+    long polled = countPolledRequests(3000, 30);
     assertThat(polled * 3000 * MICROS).isBetween(LIMIT, (now - start) / 30);
   }
 
   @Test
-  void oneSlowCommandAndOneLongPauseShouldBeForgiven() {
+  void oneSlowCommandOrLongPauseShouldNotDisablePolling() {
     assertThat(request(2000, 30)).isTrue();
     assertThat(request(10, 60_000_000)).isTrue();
     assertThat(request(10, 30)).isTrue();
   }
 
   @Test
-  void itShouldBeginAgainWithinHalfASecondWhenTheMachineIsFree() {
-    assertThat(polledOfMany(50_000, 30)).isLessThan(REQUESTS / 1000);
-    pass(500_000);
-    assertThat(polledOfMany(10, 30)).isEqualTo(REQUESTS);
+  void pollingShouldResumeWithinHalfASecondAfterContentionEnds() {
+    assertThat(countPolledRequests(50_000, 30)).isLessThan(REQUESTS / 1000);
+    advanceClock(500_000);
+    assertThat(countPolledRequests(10, 30)).isEqualTo(REQUESTS);
   }
 }

@@ -80,7 +80,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void aClientThatWritesAllBeforeItReadsShouldGetEveryReplyEvenAfterAHalfClose() throws Exception {
+  void aClientThatHalfClosesBeforeReadingShouldGetEveryReply() throws Exception {
     Pipeline pipeline = Pipeline.of(MORE_THAN_SOCKETS_HOLD);
     begin("STALL");
     client.send(pipeline.requests).socket.shutdownOutput();
@@ -92,7 +92,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void aPipelineBehindABlockedCommandShouldBeTakenWholeAndRunInOrder() throws Exception {
+  void aPipelineAfterABlockedCommandShouldBeBufferedAndRunInOrder() throws Exception {
     Pipeline pipeline = Pipeline.of(MORE_THAN_SOCKETS_HOLD);
     client.send("PARK\r\n" + pipeline.requests);
     server.unpark(connection);
@@ -101,7 +101,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void theEndOfABlockedClientShouldBeSeenBehindAnyPipelineAndCancelIt() throws Exception {
+  void disconnectingABlockedClientShouldCancelItsPipeline() throws Exception {
     begin("PARK");
     client.send("PING\r\n".repeat(MORE_THAN_SOCKETS_HOLD / 6)).close();
 
@@ -111,7 +111,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void aHalfClosedClientShouldOutlastTheServersOwnWork() throws Exception {
+  void aHalfClosedClientShouldStayConnectedWhileWaitingForTheServer() throws Exception {
     begin("HOLD");
     client.send("PING\r\n").socket.shutdownOutput();
     until(connection.intake()::dependsOnWait);
@@ -134,7 +134,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void l7_aClientThatMayStillReadShouldOnlyBeStoppedAtTheQueryBufferLimit() throws Exception {
+  void l7_aSlowReaderShouldBeThrottledNotClosedAtTheQueryBufferLimit() throws Exception {
     server.limits.queryBufferBytes(LIMIT_BYTES);
     begin("STALL");
     FutureTask<RawClient> sending = new FutureTask<>(() -> client.send("PING\r\n".repeat(500_000)));
@@ -148,12 +148,12 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void whatFollowsQuitShouldBeTakenSoThatTheClientGetsToRead() throws Exception {
+  void inputAfterQuitShouldBeDrainedSoTheClientDoesNotBlock() throws Exception {
     assertIgnoredAfter("QUIT\r\n");
   }
 
   @Test
-  void whatFollowsAProtocolErrorShouldBeTakenSoThatTheClientGetsToRead() throws Exception {
+  void inputAfterAProtocolErrorShouldBeDrainedSoTheClientDoesNotBlock() throws Exception {
     assertIgnoredAfter("*x\r\n");
   }
 

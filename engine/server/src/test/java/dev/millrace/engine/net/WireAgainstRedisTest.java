@@ -136,7 +136,7 @@ class WireAgainstRedisTest {
   }
 
   @Test
-  void shouldAnswerGoodAndBadRequestsToTheLetterAsRedisDoes() throws Exception {
+  void shouldReplyToValidAndMalformedRequestsExactlyAsRedisDoes() throws Exception {
     List<String> streams = STREAMS;
     try (FakeExecutor ours = FakeExecutor.on(TransportChoice.AUTO)) {
       assertSameAnswers(ours.server.port(), redis().port(), streams);
@@ -151,7 +151,7 @@ class WireAgainstRedisTest {
   }
 
   @Test
-  void shouldLimitClientsThatMustAuthenticateAsRedisDoes() throws Exception {
+  void shouldLimitUnauthenticatedRequestSizesAsRedisDoes() throws Exception {
     List<String> streams =
         List.of(
             "*11\r\n",
@@ -186,13 +186,13 @@ class WireAgainstRedisTest {
       for (int i = random.nextInt(9); i > 0; i--) {
         line.append(pieces[random.nextInt(pieces.length)]);
       }
-      lineOf(line + "\r\n", round);
+      compareInlineCommand(line + "\r\n", round);
     }
   }
 
   private @Nullable RawClient evalClient;
 
-  private void lineOf(String line, int round) throws IOException {
+  private void compareInlineCommand(String line, int round) throws IOException {
     RawClient client = evalClient;
     if (client == null) {
       client = new RawClient(redis().port());

@@ -70,7 +70,7 @@ class ServerPartTest {
   }
 
   @Test
-  void shouldBringCommandsDirectivesInfoAndWorkByTheClock() {
+  void aPluginShouldAddCommandsDirectivesInfoSectionsAndPeriodicJobs() {
     ServerParts parts = new ServerParts(List.of(new Countdown()));
     try (InProcessServer server =
         InProcessServer.start(directory, parts, "--countdown-from", "7")) {
@@ -88,7 +88,7 @@ class ServerPartTest {
   }
 
   @Test
-  void shouldNotLetAServerSayThatItIsANodeOfAClusterWhereNoPartMakesItOne() throws Exception {
+  void shouldRejectClusterEnabledWithoutTheClusterPlugin() throws Exception {
     Config config = new Config();
     new ConfigLoader(config, "test").load("cluster-enabled yes\n");
     ServerParts others = new ServerParts(List.of(new Countdown()));
@@ -122,7 +122,7 @@ class ServerPartTest {
 
   @Test
   @Tag("long")
-  void aPluginShouldBeStoppedWhileTheExecutorRunsAndClosedOnlyAfterItHasEnded() {
+  void aPluginShouldBeStoppedBeforeAndClosedAfterTheExecutorExits() {
     Ending plugin = new Ending();
     InProcessServer.start(directory, new ServerParts(List.of(plugin))).close();
     assertThat(plugin.seen)
@@ -130,7 +130,7 @@ class ServerPartTest {
   }
 
   @Test
-  void theJobsOfPluginsShouldEndWithTheStopAndTheServersOwnGoOn() throws IOException {
+  void stopShouldEndPluginJobsButNotServerJobs() throws IOException {
     List<String> ran = new ArrayList<>();
     ServerPart plugin =
         new ServerPart() {

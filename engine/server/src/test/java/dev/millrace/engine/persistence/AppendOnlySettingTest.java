@@ -25,7 +25,7 @@ class AppendOnlySettingTest {
   @TempDir Path directory;
 
   @Test
-  void shouldGiveUpTheBaseUnderWayWhenTheLogIsTurnedOff() {
+  void disablingTheAofShouldAbortARewriteInProgress() {
     try (InProcessServer server = start("yes")) {
       RespClient client = server.client();
       client.text("SET", "k", "v");
@@ -42,7 +42,7 @@ class AppendOnlySettingTest {
   }
 
   @Test
-  void shouldWriteTheDatasetAsALogWhereNoneRuns() {
+  void bgrewriteaofShouldWorkWithTheAofDisabled() {
     try (InProcessServer server = start("no")) {
       RespClient client = server.client();
       for (int round = 1; round <= 2; round++) {
@@ -63,7 +63,7 @@ class AppendOnlySettingTest {
   }
 
   @Test
-  void shouldBeginTheLogInATransactionWhileOneRunsForReplicas() {
+  void shouldEnableTheAofInATransactionWhileAReplicaIsConnected() {
     try (InProcessServer server = start("no");
         RawReplica replica = RawReplica.psync(server.port())) {
       RespClient client = server.client();
@@ -86,7 +86,7 @@ class AppendOnlySettingTest {
   }
 
   @Test
-  void clientsShouldNotWaitForADiskThatOnlyReplicasUse() {
+  void clientsShouldNotWaitForFsyncOfAReplicationOnlyAof() {
     try (InProcessServer server =
             InProcessServer.start(directory, "--appendonly", "no", "--appendfsync", "always");
         RawReplica replica = RawReplica.psync(server.port())) {
@@ -96,7 +96,7 @@ class AppendOnlySettingTest {
   }
 
   @Test
-  void l7_theLogForReplicasIsBoundedByNewBases() {
+  void l7_automaticRewritesShouldBoundAReplicationOnlyAof() {
     try (InProcessServer server =
             InProcessServer.start(
                 directory,

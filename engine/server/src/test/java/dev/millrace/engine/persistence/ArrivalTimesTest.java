@@ -13,7 +13,7 @@ class ArrivalTimesTest {
   private static final int STEPS = 200_000;
 
   @Test
-  void shouldNeverTellMoreThanHadComeAndLittleLess() {
+  void offsetAtShouldNeverOverestimateAndLagByAtMostTwoSeconds() {
     long seed = 20261124;
     SplittableRandom random = new SplittableRandom(seed);
     ArrivalTimes times = new ArrivalTimes();
@@ -28,10 +28,10 @@ class ArrivalTimesTest {
       if (random.nextInt(1000) == 0) {
         OffsetTime asked = all.get(random.nextInt(all.size()));
         long found = times.offsetAt(asked.millis());
-        long late = comeBy(all, asked.millis() - 2000);
+        long late = offsetReceivedBy(all, asked.millis() - 2000);
         assertThat(found)
             .as("seed %d, step %d", seed, i)
-            .isLessThanOrEqualTo(comeBy(all, asked.millis()))
+            .isLessThanOrEqualTo(offsetReceivedBy(all, asked.millis()))
             .isGreaterThanOrEqualTo(late);
       }
     }
@@ -41,7 +41,7 @@ class ArrivalTimesTest {
   }
 
   @Test
-  void shouldCountAsComeAtTheStartWhatTheLogHasNoTimeFor() {
+  void offsetsWithoutATimestampShouldUseTheStartupTime() {
     ArrivalTimes times =
         ArrivalTimes.of(List.of(new OffsetTime(10, 1000), new OffsetTime(20, 2000)), 25, 9000);
     assertThat(times.offsetAt(999)).isEqualTo(-1);
@@ -50,7 +50,7 @@ class ArrivalTimesTest {
     assertThat(times.offsetAt(9000)).isEqualTo(25);
   }
 
-  private static long comeBy(List<OffsetTime> all, long time) {
+  private static long offsetReceivedBy(List<OffsetTime> all, long time) {
     long found = -1;
     for (OffsetTime one : all) {
       if (one.millis() <= time) {

@@ -16,7 +16,7 @@ class BaseRuleTest {
   }
 
   @Test
-  void followsRedisWhereThereIsRoom() {
+  void shouldUseRedisGrowthRuleWhenDiskSpaceIsAmple() {
     assertThat(isDue(0, 63, 60, LARGE_VOLUME)).as("below the least size").isFalse();
     assertThat(isDue(0, 64, 60, LARGE_VOLUME)).isTrue();
     assertThat(isDue(100, 99, 100, LARGE_VOLUME)).as("below the percentage").isFalse();
@@ -30,20 +30,20 @@ class BaseRuleTest {
   }
 
   @Test
-  void comesEarlierOnAVolumeThatWouldBeFullByThen() {
+  void shouldRewriteEarlyWhenDiskSpaceIsLow() {
     assertThat(isDue(150, 30, 150, 220 * MEGA)).isFalse();
     assertThat(isDue(150, 60, 150, 190 * MEGA)).isTrue();
     assertThat(isDue(0, 30, 10, 34 * MEGA)).as("messages of PUBLISH for the most part").isTrue();
   }
 
   @Test
-  void isNotTriedWhereTheNextBaseHasNoRoomOrWouldFreeNextToNothing() {
+  void shouldNotRewriteIfTheBaseWouldNotFitOrLittleWouldBeFreed() {
     assertThat(isDue(150, 60, 150, 140 * MEGA)).isFalse();
     assertThat(isDue(150, 10, 150, 155 * MEGA)).isFalse();
   }
 
   @Test
-  void isNeverDueWhenItIsTurnedOff() {
+  void shouldNeverRewriteWhenDisabled() {
     BaseRule off = new BaseRule(0, 64 * MEGA);
     assertThat(off.isDue(0, 0, 1000 * MEGA, 10 * MEGA, LARGE_VOLUME)).isFalse();
     assertThat(off.isDue(0, 0, 30 * MEGA, 10 * MEGA, 20 * MEGA)).isFalse();

@@ -48,7 +48,7 @@ class DiskPressureTest {
   }
 
   @Test
-  void shouldLetACrashLoseAtMostTenMillisecondsOfWritesWhateverTheDiskDoes() {
+  void aCrashShouldLoseAtMostTenMillisecondsOfWritesAtAnyDiskSpeed() {
     SplittableRandom random = new SplittableRandom(1);
     List<Long> acknowledgedAt = new ArrayList<>();
     for (int round = 0; round < 50_000; round++) {
@@ -73,7 +73,7 @@ class DiskPressureTest {
   }
 
   @Test
-  void shouldHoldNobodyWhileTheJournalStaysAFewMillisecondsBehind() {
+  void shouldNotStallWritesWhenTheJournalLagsByAFewMilliseconds() {
     for (int millis = 0; millis < 1000; millis++) {
       now += MILLI;
       disk.written = Math.max(0, disk.appended - 5);
@@ -83,7 +83,7 @@ class DiskPressureTest {
   }
 
   @Test
-  void shouldCountAStallFromItsBeginningUntilTheJournalHasCaughtUp() {
+  void shouldMeasureAStallUntilTheJournalCatchesUp() {
     write();
     now += 20 * MILLI;
     assertThat(pressure.held(now)).isEqualTo(Held.DATA_WRITES);
@@ -101,7 +101,7 @@ class DiskPressureTest {
   }
 
   @Test
-  void l7_shouldHoldEverythingThatAppendsWhileThereIsNoRoom() {
+  void l7_shouldStallAllWritesWhileBuffersAreFull() {
     disk.room = false;
 
     assertThat(pressure.held(now)).isEqualTo(Held.ALL_WRITES);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class DueSavesTest {
   @Test
-  void shouldSaveWhenASavePointHasBothItsChangesAndItsTime() {
+  void shouldSaveWhenBothTheChangeAndTimeThresholdsAreReached() {
     SavePoint often = new SavePoint(60, 100);
     SavePoint seldom = new SavePoint(3600, 1);
     List<SavePoint> points = List.of(seldom, often);

@@ -26,7 +26,7 @@ class DurableFlushTest {
   @TempDir Path directory;
 
   @Test
-  void flushallShouldBeSavedBeforeItsReplyAlsoInATransactionOrAScript() throws IOException {
+  void flushallShouldSaveBeforeReplyingEvenInATransactionOrScript() throws IOException {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       saveKey(client);

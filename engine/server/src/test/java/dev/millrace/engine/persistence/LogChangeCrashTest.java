@@ -33,7 +33,7 @@ class LogChangeCrashTest {
   private int crash;
 
   /** Runs recovery on a copy of the current directory and describes the recovered data. */
-  private String found() throws IOException {
+  private String recoverCopy() throws IOException {
     crash++;
     Path copy = crashes.resolve("after-" + crash);
     try (Stream<Path> files = Files.walk(directory)) {
@@ -55,7 +55,7 @@ class LogChangeCrashTest {
     }
   }
 
-  private void leaveOlderLog() throws IOException {
+  private void createOlderAof() throws IOException {
     try (StreamOnDisk older = new StreamOnDisk(directory)) {
       older.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, older.config));
       older.say("older");
@@ -72,34 +72,34 @@ class LogChangeCrashTest {
   }
 
   @Test
-  void aLogForRestartsShouldCountFromItsFirstBaseOn() throws IOException {
-    leaveOlderLog();
+  void recoveryShouldUseANewAofOnlyOnceItHasABase() throws IOException {
+    createOlderAof();
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       LogPlaces places = places(on);
       on.say("unheard");
       Change change = on.start(Purpose.RESTART);
-      assertThat(found()).isEqualTo("older");
+      assertThat(recoverCopy()).isEqualTo("older");
       on.complete(
           change,
           () -> {
-            assertThat(found()).isEqualTo("older");
+            assertThat(recoverCopy()).isEqualTo("older");
             SegmentedLog next = places.forRestart(places.at(change.offset(), on.keeper.options()));
-            assertThat(found()).isEqualTo(THE_RDB_FILE);
+            assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
             return next;
           });
       on.say("new");
       on.awaitWritten();
-      assertThat(found()).isEqualTo(THE_RDB_FILE);
+      assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
 
       BaseDraft first = on.disk.require().drafts().newBase(change.offset(), 0);
       StreamOnDisk.write(first, "dataset").adopt();
-      assertThat(found()).isEqualTo("dataset: new");
+      assertThat(recoverCopy()).isEqualTo("dataset: new");
     }
   }
 
   @Test
-  void aLogForReplicasShouldNeverCount() throws IOException {
-    leaveOlderLog();
+  void recoveryShouldIgnoreAReplicationOnlyAof() throws IOException {
+    createOlderAof();
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       LogPlaces places = places(on);
       on.say("unheard");
@@ -109,18 +109,18 @@ class LogChangeCrashTest {
           () -> {
             SegmentedLog next =
                 places.forReplicas(places.at(change.offset(), on.keeper.options()), true);
-            assertThat(found()).isEqualTo("older");
+            assertThat(recoverCopy()).isEqualTo("older");
             return next;
           });
       on.say("new");
       on.awaitWritten();
       assertThat(directory.resolve("appendonlydir-replicas")).isNotEmptyDirectory();
-      assertThat(found()).isEqualTo("older");
+      assertThat(recoverCopy()).isEqualTo("older");
     }
   }
 
   @Test
-  void l5_aLogBegunAnewShouldBeTheOneOrTheOther() throws IOException {
+  void l5_recreatingTheAofShouldBeAtomic() throws IOException {
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, on.config);
       on.keeper.goOn(log);
@@ -129,22 +129,22 @@ class LogChangeCrashTest {
       Change change = on.start(Purpose.RESTART);
       on.say("meanwhile");
       BaseDraft draft = StreamOnDisk.write(log.drafts().newRestartBase(change.offset()), "dataset");
-      assertThat(found()).isEqualTo("old");
+      assertThat(recoverCopy()).isEqualTo("old");
       on.complete(
           change,
           () -> {
-            assertThat(found()).isEqualTo("old");
+            assertThat(recoverCopy()).isEqualTo("old");
             log.restart(draft, StreamOnDisk.HISTORY);
-            assertThat(found()).isEqualTo("dataset: ");
+            assertThat(recoverCopy()).isEqualTo("dataset: ");
             return log;
           });
       on.awaitWritten();
-      assertThat(found()).isEqualTo("dataset: meanwhile");
+      assertThat(recoverCopy()).isEqualTo("dataset: meanwhile");
     }
   }
 
   @Test
-  void l5_aFullSyncShouldLeaveTheLogFromBeforeOrTheMasters() throws Exception {
+  void l5_aFullSyncShouldReplaceTheAofAtomically() throws Exception {
     long masters = 1_000_000;
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, on.config);
@@ -153,27 +153,27 @@ class LogChangeCrashTest {
       on.awaitWritten();
       try (BaseDraft copy = log.drafts().newRestartBase(masters)) {
         StreamOnDisk.write(copy, "dataset").force();
-        assertThat(found()).isEqualTo("old");
+        assertThat(recoverCopy()).isEqualTo("old");
         Change change = on.start(Purpose.RESTART);
-        assertThat(found()).isEqualTo("old");
+        assertThat(recoverCopy()).isEqualTo("old");
         await().until(change::isFormerComplete);
-        assertThat(found()).isEqualTo("old");
+        assertThat(recoverCopy()).isEqualTo("old");
         log.restart(copy, StreamOnDisk.HISTORY);
-        assertThat(found()).isEqualTo("dataset: ");
+        assertThat(recoverCopy()).isEqualTo("dataset: ");
         on.awaitDrained();
         change.restartStream(masters, 0);
         on.say("meanwhile");
-        assertThat(found()).isEqualTo("dataset: ");
+        assertThat(recoverCopy()).isEqualTo("dataset: ");
         change.startJournal(log);
         change.done();
       }
       on.awaitWritten();
-      assertThat(found()).isEqualTo("dataset: meanwhile");
+      assertThat(recoverCopy()).isEqualTo("dataset: meanwhile");
     }
   }
 
   @Test
-  void l5_aRollbackShouldLeaveTheLogUpToItsEndOrUpToTheFork() throws Exception {
+  void l5_aRollbackShouldTruncateTheAofAtomically() throws Exception {
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, on.config);
       on.keeper.goOn(log);
@@ -182,22 +182,22 @@ class LogChangeCrashTest {
       on.say("lost");
       on.awaitWritten();
       try (LogCut cut = new LogCut(log, fork)) {
-        assertThat(found()).isEqualTo("shared lost");
+        assertThat(recoverCopy()).isEqualTo("shared lost");
         Change change = on.start(Purpose.RESTART);
-        assertThat(found()).isEqualTo("shared lost");
+        assertThat(recoverCopy()).isEqualTo("shared lost");
         await().until(change::isFormerComplete);
-        assertThat(found()).isEqualTo("shared lost");
+        assertThat(recoverCopy()).isEqualTo("shared lost");
         cut.rollBack();
-        assertThat(found()).isEqualTo("shared");
+        assertThat(recoverCopy()).isEqualTo("shared");
         on.awaitDrained();
         change.restartStream(fork.offset(), 0);
         on.say("masters");
-        assertThat(found()).isEqualTo("shared");
+        assertThat(recoverCopy()).isEqualTo("shared");
         change.startJournal(log);
         change.done();
       }
       on.awaitWritten();
-      assertThat(found()).isEqualTo("shared masters");
+      assertThat(recoverCopy()).isEqualTo("shared masters");
     }
   }
 }

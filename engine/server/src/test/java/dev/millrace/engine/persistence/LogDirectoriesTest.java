@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @Tag("server")
 class LogDirectoriesTest {
-  private static final String[] UNLOGGED = {"--appendonly", "no", "--save", ""};
+  private static final String[] NO_AOF = {"--appendonly", "no", "--save", ""};
 
   @TempDir Path directory;
 
@@ -33,7 +33,7 @@ class LogDirectoriesTest {
   }
 
   @Test
-  void shouldRefuseToStartOnTheLogOfAnotherServerAndSayWhose() throws IOException {
+  void shouldRefuseToStartOnALockedAofAndNameItsOwner() throws IOException {
     try (InProcessServer owner = InProcessServer.start(directory)) {
       owner.client().text("SET", "k", "v");
       byte[] before = manifest();
@@ -55,9 +55,9 @@ class LogDirectoriesTest {
   }
 
   @Test
-  void shouldLeaveTheLogOfAnotherServerAloneWhateverIsAskedLater() {
+  void runtimeCommandsShouldNotTouchAnotherServersAof() {
     try (InProcessServer owner = InProcessServer.start(directory);
-        InProcessServer other = InProcessServer.start(directory, UNLOGGED)) {
+        InProcessServer other = InProcessServer.start(directory, NO_AOF)) {
       owner.client().text("SET", "k", "v");
       RespClient client = other.client();
 
@@ -78,9 +78,9 @@ class LogDirectoriesTest {
   }
 
   @Test
-  void shouldLetServersWithoutALogShareAFolderAlsoWhenEachHasReplicas() {
+  void serversWithoutAnAofShouldShareADirectoryEvenWithReplicas() {
     String[] otherFile = {"--appendonly", "no", "--save", "", "--dbfilename", "other.rdb"};
-    try (InProcessServer one = InProcessServer.start(directory, UNLOGGED);
+    try (InProcessServer one = InProcessServer.start(directory, NO_AOF);
         InProcessServer other = InProcessServer.start(directory, otherFile);
         RawReplica ofOne = RawReplica.psync(one.port());
         RawReplica ofOther = RawReplica.psync(other.port())) {
@@ -90,12 +90,12 @@ class LogDirectoriesTest {
       assertThat(directory.resolve("appendonlydir-replicas")).isDirectory();
       assertThat(directory.resolve("appendonlydir-replicas-2")).isDirectory();
 
-      InProcessServer.start(directory, UNLOGGED).close();
+      InProcessServer.start(directory, NO_AOF).close();
       assertThat(directory.resolve("appendonlydir-replicas")).isDirectory();
       assertThat(one.client().text("SAVE")).isEqualTo("OK");
       assertThat(other.client().text("SAVE")).isEqualTo("OK");
     }
-    try (InProcessServer one = InProcessServer.start(directory, UNLOGGED);
+    try (InProcessServer one = InProcessServer.start(directory, NO_AOF);
         InProcessServer other = InProcessServer.start(directory, otherFile)) {
       assertThat(one.client().text("GET", "k")).isEqualTo("one");
       assertThat(other.client().text("GET", "k")).isEqualTo("other");

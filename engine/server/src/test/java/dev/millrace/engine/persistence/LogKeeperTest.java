@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests switching from one AOF to another, including failed switches. */
 @Timeout(30)
 class LogKeeperTest {
-  private static final long ELSEWHERE = 1_000_000;
+  private static final long RESTART_OFFSET = 1_000_000;
 
   @TempDir Path directory;
   private StreamOnDisk on;
@@ -48,7 +48,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void l2_theNextLogShouldHoldWhatWasSaidMeanwhile() throws IOException {
+  void l2_theNewAofShouldContainWritesMadeDuringTheSwitch() throws IOException {
     on.say("unheard");
     Change first = on.start(Purpose.REPLICAS);
     on.say("meanwhile");
@@ -69,7 +69,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void l3_nothingShouldLeaveTheBacklogUntilTheNextLogIsThere() throws IOException {
+  void l3_theBacklogShouldNotBeTrimmedUntilTheNewAofIsOpen() throws IOException {
     Change change = on.start(Purpose.REPLICAS);
     for (int i = 0; i < 5_000 && on.backlog.hasRoom(1); i++) {
       on.say("x".repeat(1000));
@@ -82,7 +82,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void noSegmentShouldEndWhileNoJournalIsAtWork() throws IOException {
+  void segmentsShouldNotRollWhileNoJournalIsRunning() throws IOException {
     Change change = on.start(Purpose.REPLICAS);
     assertThat(on.keeper.state().isChanging()).isTrue();
     assertThat(on.keeper.segmentBytes()).isZero();
@@ -92,7 +92,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void whereThereWasNoneThereShouldBeNoneWhenTheNextCannotBeMade() throws IOException {
+  void failingToCreateTheFirstAofShouldLeaveTheAofDisabled() throws IOException {
     Change change = on.start(Purpose.RESTART);
     change.resumeFormer();
     change.failed("no such directory");
@@ -103,7 +103,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void theLogFromBeforeShouldGoOnWhenTheNextCannotBeMade() throws IOException {
+  void theOldAofShouldResumeIfTheNewOneCannotBeCreated() throws IOException {
     change(Purpose.REPLICAS);
     on.say("before");
     Change change = on.start(Purpose.RESTART);
@@ -118,7 +118,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void aFailedJournalShouldGiveWay() throws IOException {
+  void aFailedJournalShouldBeReplaceable() throws IOException {
     Path place = directory.resolve("appendonlydir-replicas");
     Change first = on.start(Purpose.REPLICAS);
     on.complete(first, () -> onDisk(place, first.offset()));
@@ -136,7 +136,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void aJournalWithoutRoomShouldGiveWayWhenItIsGivenUp() throws IOException {
+  void aJournalOnAFullDiskShouldBeReplaceableOnceAbandoned() throws IOException {
     Path place = directory.resolve("appendonlydir-replicas");
     Change first = on.start(Purpose.RESTART);
     on.complete(
@@ -163,18 +163,18 @@ class LogKeeperTest {
   }
 
   @Test
-  void l3_aStreamThatRestartsShouldBeHeldWhereTheNextLogBegins() throws Exception {
+  void l3_aRestartedStreamShouldBeRetainedFromTheNewAofsStartOffset() throws Exception {
     change(Purpose.REPLICAS);
     on.say("before");
     SegmentedLog log = on.disk.require();
-    try (BaseDraft copy = log.drafts().newRestartBase(ELSEWHERE)) {
+    try (BaseDraft copy = log.drafts().newRestartBase(RESTART_OFFSET)) {
       Change change = on.keeper.begin(LogState.SWITCHING, Purpose.REPLICAS, "a full sync");
       assertThat(on.keeper.isStill(log)).isFalse();
       await().until(change::isFormerComplete);
       assertThat(StreamOnDisk.words(log)).isEqualTo("before");
       log.restart(copy, StreamOnDisk.HISTORY);
       on.awaitDrained();
-      change.restartStream(ELSEWHERE, 0);
+      change.restartStream(RESTART_OFFSET, 0);
       for (int i = 0; i < 5_000 && on.backlog.hasRoom(1); i++) {
         on.say("x".repeat(1000));
       }
@@ -183,19 +183,19 @@ class LogKeeperTest {
       change.done();
     }
     on.awaitWritten();
-    assertThat(log.held().start()).isEqualTo(ELSEWHERE);
+    assertThat(log.held().start()).isEqualTo(RESTART_OFFSET);
     assertThat(on.backlog.hasRoom(1)).isTrue();
     assertThat(on.keeper.isStill(log)).isTrue();
     assertThat(on.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
   }
 
   @Test
-  void aStreamWithoutALogShouldRestartLikewise() throws IOException {
+  void aStreamWithoutAnAofShouldRestartAtTheNewOffset() throws IOException {
     on.say("before");
     Change change = on.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
     assertThat(change.hasJournalEnded()).isTrue();
     on.awaitDrained();
-    change.restartStream(ELSEWHERE, 0);
+    change.restartStream(RESTART_OFFSET, 0);
     change.startJournal(null);
     change.done();
     assertThat(on.keeper.isStill(null)).isTrue();
@@ -203,12 +203,12 @@ class LogKeeperTest {
     change(Purpose.REPLICAS);
     on.say("after");
     on.awaitWritten();
-    assertThat(on.disk.require().held().start()).isEqualTo(ELSEWHERE);
+    assertThat(on.disk.require().held().start()).isEqualTo(RESTART_OFFSET);
     assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("after");
   }
 
   @Test
-  void aTransitionThatTheTableLacksShouldBeRefused() {
+  void anInvalidStateTransitionShouldBeRejected() {
     Change _ = on.start(Purpose.REPLICAS);
 
     assertThatThrownBy(() -> on.start(Purpose.RESTART))
@@ -217,7 +217,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void l5_idsThatChangeWhileNoJournalWritesShouldReachTheNextOne() throws IOException {
+  void l5_replicationIdChangesDuringASwitchShouldReachTheNewAof() throws IOException {
     Change change = on.start(Purpose.REPLICAS);
     ReplicationHistory promoted =
         StreamOnDisk.HISTORY.adopt(ReplicationId.random(new SplittableRandom(2)), 0);

@@ -276,7 +276,7 @@ class HashTypeTest {
   }
 
   @Test
-  void shouldShowEveryFieldThatStaysToAScanWhileTheTableGrowsAndShrinks() {
+  void aScanShouldReturnEveryStableFieldWhileTheTableGrowsAndShrinks() {
     try (ValueFixture fixture = new ValueFixture(1)) {
       HashType type = fixture.types.hashes();
       long entry = fill(fixture, "k", 1000);
@@ -329,7 +329,7 @@ class HashTypeTest {
   }
 
   @Test
-  void shouldRefuseWhatIsNoHash() throws IOException {
+  void shouldRejectMalformedHashes() throws IOException {
     byte[] twice = listpack("a", "1", "a", "2");
     byte[] odd = listpack("a", "1", "b");
     byte[] cut = Arrays.copyOf(twice, twice.length - 1);
@@ -345,7 +345,7 @@ class HashTypeTest {
   }
 
   @Test
-  void shouldReadTheFormsOfOlderFiles() throws IOException {
+  void shouldLoadZipmapAndZiplistEncodings() throws IOException {
     byte[] zipmap = {2, 1, 'a', 1, 0, '1', 2, 'b', 'c', 0, 1, 'x', (byte) 0xff};
     assertThat(load(RecordedValue.of(9, (Object) zipmap))).isEqualTo(Map.of("a", "1", "bc", ""));
     byte[] ziplist = {17, 0, 0, 0, 13, 0, 0, 0, 2, 0, 0, 1, 'a', 3, (byte) 0xfe, 77, (byte) 0xff};

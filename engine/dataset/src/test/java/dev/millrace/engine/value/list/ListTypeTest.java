@@ -293,7 +293,7 @@ class ListTypeTest {
   private static final byte[] LISTPACK = hex("0d000000 0200 82 6162 03 05 01 ff");
 
   @Test
-  void shouldReadEveryFormThatRdbHasHadForLists() throws IOException {
+  void shouldLoadEveryRdbListEncoding() throws IOException {
     try (RecordedValue plain = RecordedValue.of(1, 3L, text("a"), text("7"), text(""));
         RecordedValue ziplist = RecordedValue.of(10, ZIPLIST);
         RecordedValue ziplists = RecordedValue.of(14, 2L, ZIPLIST, ZIPLIST);
@@ -307,7 +307,7 @@ class ListTypeTest {
   }
 
   @Test
-  void shouldMakeNoKeyOfAnEmptyList() throws IOException {
+  void shouldNotCreateAKeyForAnEmptyList() throws IOException {
     byte[] empty = hex("07000000 0000 ff");
     try (ValueFixture fixture = new ValueFixture(1);
         RecordedValue none = RecordedValue.of(1, 0L);
@@ -319,7 +319,7 @@ class ListTypeTest {
   }
 
   @Test
-  void shouldLeaveNothingBehindWhenTheBytesAreNotSound() {
+  void shouldRejectMalformedListsWithoutLeaking() {
     byte[] torn = Arrays.copyOf(LISTPACK, LISTPACK.length - 1);
     byte[] wrongBack = LISTPACK.clone();
     wrongBack[9] = 4;
@@ -362,7 +362,7 @@ class ListTypeTest {
   }
 
   @Test
-  void shouldTakeLittleMoreMemoryThanTheElementsOfALongList() {
+  void aLongListShouldHaveLowMemoryOverhead() {
     try (ValueFixture fixture = new ValueFixture(1)) {
       long before = fixture.bytesInEntries();
       fill(fixture, "k", 20_000, "0123456789abcdef");
@@ -375,7 +375,7 @@ class ListTypeTest {
   }
 
   @Test
-  void shouldFreeWhatATrimCutsOffInSlices() {
+  void shouldFreeTrimmedElementsIncrementally() {
     try (ValueFixture fixture = new ValueFixture(1)) {
       fill(fixture, "k", 100_000, "0123456789abcdef");
       long before = fixture.bytesInEntries();

@@ -330,7 +330,7 @@ class SetTypeTest {
   }
 
   @Test
-  void shouldDrawEveryMemberAboutAsOften() {
+  void shouldPickRandomMembersUniformly() {
     for (String prefix :
         List.of("", "w", "a member so long that it makes a table of any set it is in: 64 ")) {
       try (ValueFixture fixture = new ValueFixture(7)) {
@@ -408,7 +408,7 @@ class SetTypeTest {
   }
 
   @Test
-  void shouldRefuseWhatIsNoSet() throws IOException {
+  void shouldRejectMalformedSets() throws IOException {
     try (ValueFixture fixture = new ValueFixture(1)) {
       refuse(fixture, RecordedValue.of(2, 2L, bytes("a"), bytes("a")));
       refuse(fixture, RecordedValue.of(2, 2L, bytes("1"), bytes("1")));

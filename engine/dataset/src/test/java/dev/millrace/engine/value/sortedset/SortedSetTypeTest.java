@@ -321,7 +321,7 @@ class SortedSetTypeTest {
   }
 
   @Test
-  void shouldFreeALargeOneInSlices() {
+  void shouldFreeALargeSortedSetIncrementally() {
     try (ValueFixture fixture = new ValueFixture(1)) {
       SortedSetType type = fixture.types.sortedSets();
       long empty = fixture.bytesInEntries();
@@ -353,7 +353,7 @@ class SortedSetTypeTest {
   }
 
   @Test
-  void shouldRefuseWhatIsNoSortedSet() {
+  void shouldRejectMalformedSortedSets() {
     refuse(RecordedValue.of(5, 2L, bytes("a")));
     refuse(RecordedValue.of(5, 1L << 60));
     refuse(RecordedValue.of(17, bytes("nonsense")));
@@ -379,7 +379,7 @@ class SortedSetTypeTest {
   }
 
   @Test
-  void shouldMakeNoKeyOfAnEmptyOne() throws IOException {
+  void shouldNotCreateAKeyForAnEmptySortedSet() throws IOException {
     for (RecordedValue value :
         List.of(RecordedValue.of(5, 0L), RecordedValue.of(17, bytes("\7\0\0\0\0\0\377")))) {
       try (ValueFixture fixture = new ValueFixture(1)) {

@@ -34,7 +34,7 @@ class StreamTypeTest {
   private final Fields fields = new Fields();
 
   /** Memory in use before any stream exists. */
-  private final long without = fixture.bytesInEntries();
+  private final long baselineBytes = fixture.bytesInEntries();
 
   /** The alternating field names and values of an entry. */
   private final class Fields implements StreamFields {
@@ -112,7 +112,7 @@ class StreamTypeTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-  void shouldHoldWhatAModelHolds(long seed) throws IOException {
+  void entriesShouldMatchTheModel(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     fixture.limits.streamNodeMaxEntries = 1 + random.nextInt(8);
     fixture.limits.streamNodeMaxBytes = random.nextBoolean() ? 200 : 4096;
@@ -159,7 +159,7 @@ class StreamTypeTest {
         }
         case 17 -> {
           if (random.nextInt(10) == 0) {
-            stream = again(stream);
+            stream = saveAndReload(stream);
           }
         }
         default -> compareRange(stream, model, random, millis);
@@ -206,7 +206,7 @@ class StreamTypeTest {
           .isEqualTo(model.firstKey());
     }
     // The stream's reported size must match what the allocator has handed out.
-    assertThat(fixture.bytesInEntries() - without - entryBytes())
+    assertThat(fixture.bytesInEntries() - baselineBytes - entryBytes())
         .isEqualTo(type.externalBytes(fixture.entry(KEY)));
     assertThat(StreamHead.radixNodes(stream)).isEqualTo(radixNodes(stream));
     assertThat(millis).isPositive();
@@ -271,7 +271,7 @@ class StreamTypeTest {
   }
 
   /** Replaces the stream by saving and reloading it. */
-  private long again(long stream) throws IOException {
+  private long saveAndReload(long stream) throws IOException {
     long entry = fixture.entry(KEY);
     List<String> before = all(stream);
     try (RecordedValue saved = new RecordedValue()) {
@@ -309,7 +309,7 @@ class StreamTypeTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void shouldHoldWhatPendsAsAModelDoes(long seed) throws IOException {
+  void pendingEntriesShouldMatchTheModel(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     long stream = create(KEY);
     StreamGroups groups = type.groups();
@@ -344,13 +344,13 @@ class StreamTypeTest {
         }
         default -> {
           if (random.nextInt(40) == 0) {
-            stream = again(stream);
+            stream = saveAndReload(stream);
             group = groups.first(stream);
           }
         }
       }
       assertThat(StreamGroup.pending(group)).isEqualTo(model.size());
-      assertThat(fixture.bytesInEntries() - without - entryBytes())
+      assertThat(fixture.bytesInEntries() - baselineBytes - entryBytes())
           .isEqualTo(type.externalBytes(fixture.entry(KEY)));
     }
     List<String> held = new ArrayList<>();
@@ -384,7 +384,7 @@ class StreamTypeTest {
         // Drain the lazy-free queue.
       }
       assertThat(fixture.bytesInEntries()).isEqualTo(before);
-      assertThat(fixture.bytesInEntries() - without - entryBytes())
+      assertThat(fixture.bytesInEntries() - baselineBytes - entryBytes())
           .isEqualTo(type.externalBytes(fixture.entry(KEY)));
     }
   }
@@ -412,7 +412,7 @@ class StreamTypeTest {
   }
 
   @Test
-  void shouldLeaveNothingBehindWhenTheBytesAreNoStream() throws IOException {
+  void shouldRejectTruncatedStreamsWithoutLeaking() throws IOException {
     long stream = create(KEY);
     fixture.limits.streamNodeMaxEntries = 3;
     for (int i = 1; i <= 10; i++) {

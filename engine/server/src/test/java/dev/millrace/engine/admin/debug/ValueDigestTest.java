@@ -27,7 +27,7 @@ class ValueDigestTest {
   private final SplittableRandom random = new SplittableRandom(91);
 
   @Test
-  void shouldBeTheOneOfRedisForCollectionsOfEveryTypeAndEncoding() throws Exception {
+  void shouldMatchRedisForEveryCollectionTypeAndEncoding() throws Exception {
     try (RealRedis redis = RealRedis.start("--enable-debug-command", "yes")) {
       RespClient client = redis.client();
       for (int size : new int[] {1, 2, 20, 100, 700, 3000}) {

@@ -16,7 +16,7 @@ class RatesTest {
   }
 
   @Test
-  void theRateShouldBeThatOfTheLastSecondAndAHalfHoweverRareTheTicksAre() {
+  void shouldAverageOverAFixedWindowRegardlessOfTickFrequency() {
     for (int i = 0; i < 20; i++) {
       tickAfter(100, 160);
     }

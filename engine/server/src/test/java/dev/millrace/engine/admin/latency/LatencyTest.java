@@ -21,7 +21,7 @@ class LatencyTest {
   }
 
   @Test
-  void shouldTellPercentilesWithinThreePercent() {
+  void shouldReportPercentilesWithinThreePercent() {
     long seed = 7;
     SplittableRandom random = new SplittableRandom(seed);
     LatencyHistogram histogram = new LatencyHistogram();
@@ -51,7 +51,7 @@ class LatencyTest {
   }
 
   @Test
-  void shouldTellCumulativeCountsAtPowersOfTwo() {
+  void shouldReportCumulativeCountsAtPowersOfTwo() {
     LatencyHistogram histogram = new LatencyHistogram();
     for (long micros : new long[] {1, 1, 3, 100}) {
       histogram.record(micros * 1000);
@@ -65,7 +65,7 @@ class LatencyTest {
   }
 
   @Test
-  void shouldKeepTheWorstOfEachSecondAndABoundedNumberOfThem() throws Exception {
+  void shouldKeepABoundedHistoryOfPerSecondMaxima() throws Exception {
     monitor.took("command", 50_000_000);
     assertThat(monitor.events()).as("off until there is a threshold").isEmpty();
 

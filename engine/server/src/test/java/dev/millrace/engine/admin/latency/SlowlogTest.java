@@ -95,7 +95,7 @@ class SlowlogTest {
   }
 
   @Test
-  void shouldKeepOnlyWhatIsSlow() {
+  void shouldLogOnlyCommandsThatReachTheThreshold() {
     ran(9_999_000, "get", "a");
     ran(10_000_000, "get", "b");
 
@@ -104,7 +104,7 @@ class SlowlogTest {
   }
 
   @Test
-  void shouldKeepNothingBelowZeroAndEverythingAtZero() throws Exception {
+  void aNegativeThresholdShouldLogNothingAndZeroEverything() throws Exception {
     config.set(List.of("slowlog-log-slower-than", "-1"), false);
     ran(SLOW_NANOS, "get", "a");
     assertThat(log.slow.size()).isZero();
@@ -115,7 +115,7 @@ class SlowlogTest {
   }
 
   @Test
-  void shouldNotGrowBeyondItsLength() throws Exception {
+  void shouldRespectSlowlogMaxLen() throws Exception {
     config.set(List.of("slowlog-max-len", "3"), false);
     for (int i = 0; i < 10; i++) {
       ran(SLOW_NANOS, "get", "k" + i);
@@ -129,7 +129,7 @@ class SlowlogTest {
   }
 
   @Test
-  void shouldTrimWhatIsLong() {
+  void shouldTruncateLongArgumentsAndArgumentLists() {
     List<Object> words = new ArrayList<>(List.of("mget"));
     for (int i = 1; i <= 40; i++) {
       words.add("k" + i);
@@ -142,7 +142,7 @@ class SlowlogTest {
   }
 
   @Test
-  void shouldHoldNoSecrets() {
+  void shouldRedactSecrets() {
     ran(SLOW_NANOS, "auth", "default", "secret");
     assertThat(newest()).containsExactly("auth", "(redacted)", "(redacted)");
 

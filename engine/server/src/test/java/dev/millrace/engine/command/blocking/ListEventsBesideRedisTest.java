@@ -14,7 +14,7 @@ class ListEventsBesideRedisTest {
   @TempDir Path directory;
 
   @Test
-  void shouldTellOfEachCommandWhatRedisTells() {
+  void shouldPublishTheSameKeyspaceEventsAsRedis() {
     try (Conversation talk = new Conversation(directory, 5, "--notify-keyspace-events", "AKEmn")) {
       talk.play("0 PSUBSCRIBE|__key*@*__:*");
       talk.play(

@@ -37,7 +37,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldServeClientsInTheOrderInWhichTheyBeganToWait() {
+  void shouldServeBlockedClientsInFifoOrder() {
     talk.play(
         """
         1* BLPOP|a|0
@@ -83,7 +83,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldNotTakeAKeyForReadyAgainBecauseOneOfItsClientsTookFromIt() {
+  void servingABlockedClientShouldNotSignalItsKeyAsReadyAgain() {
     talk.play(
         """
         1* BLMOVE|b|d|RIGHT|LEFT|0
@@ -99,7 +99,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldSeeOnlyWhatATransactionLeavesBehind() {
+  void blockedClientsShouldSeeOnlyATransactionsFinalState() {
     talk.play(
         """
         1* BLPOP|a|0
@@ -123,7 +123,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldNotTakeASecondKeyForAClientThatWasServed() {
+  void shouldServeAClientBlockedOnSeveralKeysOnlyOnce() {
     talk.play(
         """
         1* BLPOP|a|a|b|0
@@ -137,7 +137,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldGoOnWithTheCommandsThatTheClientHadSent() {
+  void shouldResumePipelinedCommandsAfterUnblocking() {
     talk.play("2* BLPOP|q|0");
     talk.ours(1)
         .sendRaw(
@@ -159,7 +159,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldMoveAnElementToWhoeverWaitsForItNext() {
+  void blmoveShouldUnblockClientsWaitingOnTheDestination() {
     talk.play(
         """
         1* BLMOVE|a|b|LEFT|RIGHT|0
@@ -177,7 +177,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldAnswerAnErrorWhenTheTargetHasAnotherType() {
+  void shouldReplyWithAnErrorWhenTheDestinationHasTheWrongType() {
     talk.play(
         """
         0 SET|s|x
@@ -193,7 +193,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldTakeSeveralForOneThatWantsSeveral() {
+  void aBlockedBlmpopShouldPopUpToCountElements() {
     talk.play(
         """
         1* BLMPOP|0|2|a|b|RIGHT|COUNT|3
@@ -206,7 +206,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldServeByEveryCommandThatMakesAList() {
+  void everyCommandThatCreatesAListShouldUnblockClients() {
     talk.play(
         """
         0 RPUSH|src|1|2|3|4|5|6|7|8
@@ -237,7 +237,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldWaitInTheDatabaseThatWasSelected() {
+  void shouldBlockOnTheSelectedDatabase() {
     talk.play(
         """
         1 SELECT|3
@@ -251,7 +251,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldNotWaitInsideATransaction() {
+  void shouldNotBlockInsideATransaction() {
     talk.play(
         """
         1 MULTI
@@ -272,7 +272,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldAnswerNothingWhenTheTimeIsOver() {
+  void shouldReplyWithNullOnTimeout() {
     talk.play(
         """
         2 HELLO|3
@@ -296,7 +296,7 @@ class WaitingBesideRedisTest {
 
   @Test
   @Tag("long")
-  void shouldWaitAtLeastAsLongAsItWasTold() {
+  void shouldBlockForAtLeastTheTimeout() {
     long begun = System.nanoTime();
     talk.ours(1).call("BLPOP", "a", "0.0501");
     assertThat(System.nanoTime() - begun).isBetween(50_000_000L, 5_000_000_000L);
@@ -327,7 +327,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldEndAWaitWhenAnotherClientSaysSo() {
+  void shouldSupportClientUnblock() {
     talk.play(
         """
         1* BLPOP|a|0
@@ -351,7 +351,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldForgetAClientThatIsGone() {
+  void shouldNotServeABlockedClientThatDisconnected() {
     talk.play(
         """
         1* BLPOP|a|b|0
@@ -367,7 +367,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldNotSendTheReplyOfAWaitToAClientThatWantsNone() {
+  void clientReplySkipOnABlockingCommandShouldMatchRedis() {
     for (var client : List.of(talk.ours(1), talk.real(1))) {
       client.sendRaw(
           "CLIENT REPLY SKIP\r\nBLPOP a 0\r\nPING one\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -383,7 +383,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldTellInItsStatisticsWhatTheWaitBecame() {
+  void commandstatsShouldRecordTheOutcomeOfBlockingCommands() {
     talk.play(
         """
         1* BLPOP|a|0
@@ -408,7 +408,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void shouldAgreeInALongRandomConversation() {
+  void shouldMatchRedisForALongRandomCommandSequence() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     List<String> said = new ArrayList<>();
@@ -419,7 +419,7 @@ class WaitingBesideRedisTest {
           continue;
         }
         // Clients 0 and 1 never block, so that they can unblock the others.
-        String command = client < 2 ? giving(random) : taking(random);
+        String command = client < 2 ? producerCommand(random) : consumerCommand(random);
         said.add(client + " " + command);
         if (client < 2) {
           talk.say(client, (Object[]) command.split("\\|", -1));
@@ -442,7 +442,7 @@ class WaitingBesideRedisTest {
     return random.nextBoolean() ? "LEFT" : "RIGHT";
   }
 
-  private static String giving(SplittableRandom random) {
+  private static String producerCommand(SplittableRandom random) {
     String key = key(random);
     return switch (random.nextInt(14)) {
       case 0, 1, 2 -> "RPUSH|" + key + "|" + random.nextInt(100);
@@ -458,7 +458,7 @@ class WaitingBesideRedisTest {
     };
   }
 
-  private static String taking(SplittableRandom random) {
+  private static String consumerCommand(SplittableRandom random) {
     String key = key(random);
     return switch (random.nextInt(6)) {
       case 0 -> "BLPOP|" + key + "|0";

@@ -53,7 +53,7 @@ class WaitingForEntriesBesideRedisTest {
   }
 
   @Test
-  void shouldNotServeReadersWhatIsNotBehindTheirId() {
+  void shouldServeOnlyEntriesAfterTheRequestedId() {
     talk.play(
         """
         2 XADD|k|5-5|f|v
@@ -69,7 +69,7 @@ class WaitingForEntriesBesideRedisTest {
   }
 
   @Test
-  void shouldTellAConsumerWhenItsStreamOrGroupIsGone() {
+  void shouldUnblockAConsumerWhenItsStreamOrGroupIsDeleted() {
     for (String end :
         new String[] {
           "DEL|k",
@@ -104,7 +104,7 @@ class WaitingForEntriesBesideRedisTest {
   }
 
   @Test
-  void shouldKeepAConsumerWaitingWhenNothingNewComes() {
+  void shouldKeepAConsumerBlockedUntilANewEntryArrives() {
     talk.play(
         """
         2 XADD|k|1-1|f|v
@@ -121,7 +121,7 @@ class WaitingForEntriesBesideRedisTest {
   }
 
   @Test
-  void shouldAnswerWithNothingWhereAnEntryIsDeletedAtOnce() {
+  void shouldNotDeliverAnEntryAddedAndDeletedInOneTransaction() {
     talk.play(
         """
         2 XADD|k|1-1|f|v
@@ -142,7 +142,7 @@ class WaitingForEntriesBesideRedisTest {
   }
 
   @Test
-  void shouldGiveEachEntryToOneConsumerInTheOrderTheyCame() {
+  void shouldDeliverEachEntryToOneBlockedConsumerInFifoOrder() {
     talk.play(
         """
         3 XGROUP|CREATE|k|g|$|MKSTREAM
@@ -171,7 +171,7 @@ class WaitingForEntriesBesideRedisTest {
 
   @Test
   @Tag("long")
-  void shouldEndWaitsByTimeOrByAnotherClient() {
+  void shouldUnblockOnTimeoutOrClientUnblock() {
     talk.play(
         """
         0* XREAD|BLOCK|30|STREAMS|k|$

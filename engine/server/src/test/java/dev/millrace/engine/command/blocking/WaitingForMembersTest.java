@@ -29,7 +29,7 @@ class WaitingForMembersTest {
   }
 
   @Test
-  void shouldServeWhoeverWaitedFirstFromTheEndItAskedFor() {
+  void shouldServeBlockedMinAndMaxPopsInFifoOrder() {
     talk.play(
         """
         1* BZPOPMIN|z|0
@@ -44,7 +44,7 @@ class WaitingForMembersTest {
   }
 
   @Test
-  void shouldServeWhateverFillsTheKey() {
+  void everyCommandThatCreatesASortedSetShouldUnblockClients() {
     talk.play(
         """
         0 ZADD|source|1|a|2|b
@@ -70,7 +70,7 @@ class WaitingForMembersTest {
   }
 
   @Test
-  void shouldAnswerAtOnceWhereNobodyMayWait() {
+  void shouldNotBlockInATransactionOrWhenAKeyExists() {
     talk.play(
         """
         0 MULTI

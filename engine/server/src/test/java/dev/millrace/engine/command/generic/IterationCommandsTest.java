@@ -37,7 +37,7 @@ class IterationCommandsTest {
   }
 
   @Test
-  void shouldShowEveryKeyOfAScanThatOthersChangeUnderWay() {
+  void scanShouldReturnEveryKeyDespiteConcurrentInserts() {
     fill(2000);
     Set<String> seen = new HashSet<>();
     String cursor = "0";
@@ -59,7 +59,7 @@ class IterationCommandsTest {
   }
 
   @Test
-  void shouldShowEachKeyOnceInKeys() {
+  void keysShouldReturnEachKeyOnce() {
     fill(3000);
     for (int i = 0; i < 2500; i++) {
       runner.wire("PEXPIRE", "key:" + i, 10);
@@ -73,7 +73,7 @@ class IterationCommandsTest {
   }
 
   @Test
-  void shouldNotShowWhatHasExpired() {
+  void shouldNotReturnExpiredKeys() {
     runner.wire("SET", "k", "v", "PX", "10");
     runner.advanceMillis(20);
     assertThat(scan("SCAN", "0")).containsExactly("0");
@@ -82,7 +82,7 @@ class IterationCommandsTest {
   }
 
   @Test
-  void shouldNameAnyKeyAtRandom() {
+  void randomkeyShouldEventuallyReturnEveryKey() {
     fill(20);
     Set<String> named = new HashSet<>();
     for (int i = 0; i < 1000; i++) {

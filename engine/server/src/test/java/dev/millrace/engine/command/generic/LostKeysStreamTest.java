@@ -45,7 +45,7 @@ class LostKeysStreamTest {
   }
 
   @Test
-  void shouldPropagateExpiredKeysOneByOneWhereScanFindsThem() throws IOException {
+  void shouldPropagateOneDelPerExpiredKeyFoundByScan() throws IOException {
     talk.play(
         """
         0 SET|x1|1|pxat|1
@@ -67,11 +67,11 @@ class LostKeysStreamTest {
         0 SET|x2|1|PXAT|1
         0 EVAL|redis.call('randomkey') redis.call('set', 'a', 1)|0
         """);
-    sameLogs();
+    assertSameAof();
   }
 
   @Test
-  void shouldPropagateEvictedKeysOneByOneBeforeTheCommandThatNeededRoom() throws IOException {
+  void shouldPropagateOneDelPerEvictedKeyBeforeTheTriggeringCommand() throws IOException {
     talk.play(
         """
         0 SET|x1|1
@@ -83,10 +83,10 @@ class LostKeysStreamTest {
         0 CONFIG|SET|maxmemory|0
         0 SET|a|1
         """);
-    sameLogs();
+    assertSameAof();
   }
 
-  private void sameLogs() throws IOException {
+  private void assertSameAof() throws IOException {
     talk.say(0, "SET", "marker", MARKER);
     assertThat(withoutOrder(LoggedCommands.ours(directory, MARKER)))
         .isEqualTo(withoutOrder(LoggedCommands.real(talk.real(), MARKER)));

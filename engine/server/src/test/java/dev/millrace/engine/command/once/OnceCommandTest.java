@@ -45,7 +45,7 @@ class OnceCommandTest {
   }
 
   @Test
-  void shouldAnswerAgainWhatWasDoneAndNotDoItAgain() {
+  void aRetryShouldReturnTheRecordedReplyWithoutRerunningTheCommand() {
     assertThat(once(1, "INCR", "n")).isEqualTo(":1");
     assertThat(once(1, "INCR", "n")).isEqualTo(":1");
     assertThat(once(3, "APPEND", "text", "x")).isEqualTo(":1");
@@ -55,7 +55,7 @@ class OnceCommandTest {
   }
 
   @Test
-  void shouldTryAgainWhatFailed() {
+  void aRetryShouldRerunAFailedCommand() {
     client.text("SET", "text", "a");
     assertThat(once(1, "INCR", "text")).startsWith("-ERR value is not an integer");
     client.text("SET", "text", 7);
@@ -63,7 +63,7 @@ class OnceCommandTest {
   }
 
   @Test
-  void shouldRefuseWhatNobodyCanKnowAnyMore() {
+  void shouldRejectOldSequenceNumbersAndExpiredSessions() {
     for (int i = 1; i <= OnceCommand.KEPT + 5; i++) {
       assertThat(once(i, "INCR", "n")).isEqualTo(":" + i);
     }
@@ -76,7 +76,7 @@ class OnceCommandTest {
   }
 
   @Test
-  void shouldRefuseWhatItCannotDoOnce() {
+  void shouldRejectUnsupportedCommandsAndEvictionPolicies() {
     assertThat(once(1, "GET", "n"))
         .startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     assertThat(once(1, "BLPOP", "n", 0))
@@ -98,7 +98,7 @@ class OnceCommandTest {
   }
 
   @Test
-  void shouldAskForTheRightsThatTheCommandNeeds() {
+  void shouldCheckAclPermissionsOfTheWrappedCommand() {
     client.text("ACL", "SETUSER", "app", "on", ">p", "~app:*", "+incr", "+millrace|once");
     client.text("AUTH", "app", "p");
     assertThat(once(1, "INCR", "app:n")).isEqualTo(":1");
@@ -107,7 +107,7 @@ class OnceCommandTest {
   }
 
   @Test
-  void shouldBeKnownToAStockReplicaThatBecomesTheMasterAndToWhoFollowsIt() {
+  void deduplicationShouldSurviveAFailoverToStockRedisAndBack() {
     try (RealRedis stock = RealRedis.start("--replicaof", "127.0.0.1 " + server.port())) {
       assertThat(once(1, "INCR", "n")).isEqualTo(":1");
       await().until(() -> stock.client().text("GET", "n").equals("1"));
@@ -122,7 +122,7 @@ class OnceCommandTest {
 
   @Test
   @Tag("long")
-  void shouldCountEveryIncrementOnceThroughCrashesAndLostAnswers() {
+  void shouldApplyEachIncrementOnceDespiteCrashesAndLostReplies() {
     SplittableRandom random = new SplittableRandom(20261222);
     int wanted = 600;
     int asked = 0;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class SlotTagsTest {
   @Test
-  void shouldBringAKeyToEverySlot() {
+  void shouldProvideAHashTagForEverySlot() {
     SlotTags tags = new SlotTags();
     try (Region text = new Region(64)) {
       for (int slot = 0; slot < SlotHashing.SLOTS; slot++) {

@@ -126,7 +126,7 @@ class OddScriptsTest {
   }
 
   @Test
-  void shouldTakeAnyFirstLineAsRedisDoes() {
+  void shouldParseAnyShebangLineAsRedisDoes() {
     SplittableRandom random = new SplittableRandom(SEED);
     List<String> differences = new ArrayList<>();
     try (SideBySide both = new SideBySide("seed " + SEED, SEED, 1)) {
@@ -159,7 +159,7 @@ class OddScriptsTest {
   }
 
   @Test
-  void shouldBoundWhatLuaDoesNot() {
+  void shouldGuardAgainstLuaOverflowsAndMetatableTampering() {
     try (CommandRunner runner = new CommandRunner(SEED)) {
       for (String range : List.of("1, 2147483647", "-2147483648, 2147483647", "0, 100000000")) {
         assertThat(runner.wire("EVAL", "return unpack({}, " + range + ")", 0))

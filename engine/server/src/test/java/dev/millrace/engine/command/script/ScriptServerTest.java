@@ -66,7 +66,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldAnswerOthersWhileAScriptIsSlowAndStopItWhenAsked() {
+  void shouldReplyBusyDuringASlowScriptUntilScriptKill() {
     try (InProcessServer server = start();
         RespClient slow = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
@@ -94,7 +94,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldRunNoScriptOfWhoeverAskedForADebugger() {
+  void shouldRejectScriptsFromAClientThatEnabledScriptDebug() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       for (String mode : List.of("YES", "sync")) {
@@ -111,7 +111,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldNotStopAScriptThatHasWritten() {
+  void shouldNotKillAScriptThatHasWritten() {
     try (InProcessServer server = start();
         RespClient slow = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
@@ -124,7 +124,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldStopAFunctionOnlyAsAFunction() {
+  void onlyFunctionKillShouldKillAFunction() {
     try (InProcessServer server = start();
         RespClient slow = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
@@ -142,7 +142,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldGoOnWhenTheCallerOfASlowScriptIsGone() {
+  void aSlowScriptShouldFinishAfterItsCallerDisconnects() {
     try (InProcessServer server = start();
         RespClient other = RespClient.connect(server.port())) {
       try (RespClient slow = RespClient.connect(server.port())) {
@@ -154,7 +154,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldEndASlowScriptWithTheServerAndKeepNothingOfIt() {
+  void shutdownShouldAbortASlowScriptWithoutPersistingItsWrites() {
     try (InProcessServer server = start("--appendonly", "yes");
         RespClient slow = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
@@ -169,7 +169,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldKeepLibrariesInTheLogAndInBases() {
+  void shouldPersistLibrariesInAofSegmentsAndBases() {
     String library =
         "#!lua name=l\nredis.register_function('twice', function(k) redis.call('incr', k[1])"
             + " return redis.call('incr', k[1]) end)";
@@ -195,7 +195,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldDumpLibrariesForRedisAndRestoreItsOwn() {
+  void functionDumpAndRestoreShouldBeCompatibleWithRedis() {
     String library =
         "#!lua name=l\nredis.register_function('f', function(k, a) return a[1] end)\n-- "
             + "x".repeat(5000);
@@ -237,7 +237,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void l7_aScriptTakesNoMoreMemoryThanIsAllowed() {
+  void l7_aScriptCannotExceedItsMemoryLimit() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       for (String script :
@@ -255,7 +255,7 @@ class ScriptServerTest {
   /** Runs a separate process, because the server's heap is small and exhausting it is fatal. */
   @Test
   @Tag("long")
-  void l7_aScriptFillsNoHeapWithItsStrings() {
+  void l7_largeLuaStringsCannotExhaustTheJavaHeap() {
     int heapMegabytes = 256;
     long tooLong = ((long) heapMegabytes << 20) / 16 + 1;
     String string = "local s = string.rep(string.rep('x', 4096), ARGV[1] / 4096 + 1) return ";
@@ -282,7 +282,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldGiveBackWhatScriptsTook() {
+  void shouldReleaseScriptMemory() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       String script =
@@ -325,7 +325,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldJudgeAScriptByWhatItSaysOfItselfOnAReplicaAndWithoutMemory() {
+  void shouldHonorScriptFlagsOnAReplicaAndWhenOutOfMemory() {
     String reads = "#!lua flags=no-writes\nreturn redis.call('get', 'k')";
     String stale = "#!lua flags=no-writes,allow-stale\nreturn redis.call('get', 'k')";
     String nothing = "#!lua flags=no-writes,allow-stale\nreturn 'fine'";
@@ -368,7 +368,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldHoldBackOnlyScriptsThatMayWriteWhileWritesArePaused() {
+  void clientPauseWriteShouldBlockOnlyScriptsThatMayWrite() {
     try (InProcessServer server = start();
         RespClient other = RespClient.connect(server.port())) {
       server.client().call("CLIENT", "PAUSE", "100000", "WRITE");
@@ -382,7 +382,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldCountWhatAScriptAnswersAsAnErrorAndWhatItWasRefused() {
+  void shouldCountScriptErrorsAndRejectedCallsInInfo() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       assertThat(text(client, "EVAL", "return redis.error_reply('MINE custom')", 0))
@@ -400,7 +400,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldLetTestsRunWhatLooksAtTheServerFromAScript() {
+  void debugSetDisableDenyScriptsShouldAllowNoscriptCommands() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       String list = "return redis.call('client', 'id')";

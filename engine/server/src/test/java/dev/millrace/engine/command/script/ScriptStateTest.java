@@ -30,7 +30,7 @@ class ScriptStateTest {
   @TempDir Path directory;
 
   @Test
-  void l6_theExecutorServesOthersWhileLuaIsMadeReady() {
+  void l6_theExecutorServesOtherClientsWhileLuaInitializes() {
     try (InProcessServer server = InProcessServer.start(directory);
         RespClient first = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
@@ -51,7 +51,7 @@ class ScriptStateTest {
   }
 
   @Test
-  void shouldSayWhyThereIsNoLua() {
+  void shouldReportWhyLuaFailedToInitialize() {
     try (ScriptState state =
         new ScriptState(
             Environment.SYSTEM,
@@ -73,7 +73,7 @@ class ScriptStateTest {
   }
 
   @Test
-  void shouldAnswerWhateverFailsInAScriptAndGoOn() {
+  void shouldReplyWithAnErrorAndRecoverAfterAnUnexpectedException() {
     try (CommandRunner runner = new CommandRunner(1)) {
       ScriptState state = runner.scripts().state();
       runner

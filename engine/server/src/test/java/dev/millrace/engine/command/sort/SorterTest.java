@@ -14,7 +14,7 @@ class SorterTest {
   private static final int ELEMENTS = 20_000;
 
   @Test
-  void shouldSortWithoutTakingTheHeapForItsElements() {
+  void shouldSortWithoutAllocatingElementsOnTheHeap() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     try (SlabAllocator memory = new SlabAllocator()) {
       long least = Long.MAX_VALUE;

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LcsCommandTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldFindWhatRedisFinds(long seed) {
+  void shouldReturnTheSameMatchesAsRedis(long seed) {
     RandomGenerator random = new SplittableRandom(seed);
     try (SideBySide both = new SideBySide("seed " + seed, seed, 2)) {
       for (int i = 0; i < 300; i++) {
@@ -39,7 +39,7 @@ class LcsCommandTest {
   }
 
   @Test
-  void shouldRefuseATableRedisWouldHaveNoRoomFor() {
+  void shouldRejectInputsWhoseTableExceedsProtoMaxBulkLen() {
     try (CommandRunner runner = new CommandRunner(1)) {
       runner.valueBytesMax(4 * 101 * 11);
       runner.wire("MSET", "a", "x".repeat(100), "b", "x".repeat(10), "c", "x".repeat(11));

@@ -119,7 +119,7 @@ class LongDoubleTest {
   }
 
   @Test
-  void shouldHoldEveryLong() {
+  void shouldRepresentEveryLongExactly() {
     assertThat(LongDouble.of(Long.MIN_VALUE)).hasToString(Long.toString(Long.MIN_VALUE));
     assertThat(LongDouble.of(Long.MAX_VALUE)).hasToString(Long.toString(Long.MAX_VALUE));
     assertThat(LongDouble.of(0)).hasToString("0");

@@ -105,7 +105,7 @@ class TransactionCommandsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UNWATCH", "MULTI DISCARD", "MULTI EXEC"})
-  void shouldForgetWhatWasWatchedAfter(String commands) {
+  void shouldUnwatchAllKeysAfter(String commands) {
     watcher.wire("WATCH", "k");
     for (String command : commands.split(" ")) {
       watcher.wire(command);
@@ -129,7 +129,7 @@ class TransactionCommandsTest {
   }
 
   @Test
-  void shouldRefuseToRunWhatCouldNotBeQueued() {
+  void shouldAbortExecAfterAQueueingError() {
     watcher.wire("MULTI");
     watcher.wire("SET", "a", "1");
     assertThat(watcher.wire("GET"))
@@ -140,7 +140,7 @@ class TransactionCommandsTest {
   }
 
   @Test
-  void shouldGoOnAfterACommandThatFails() {
+  void shouldContinueAfterACommandFails() {
     watcher.wire("MULTI");
     watcher.wire("SET", "a", "x");
     watcher.wire("INCR", "a");

@@ -14,7 +14,7 @@ class ChunkPoolTest {
   private final ChunkPool pool = new ChunkPool();
 
   @Test
-  void l7_aReaderShouldWaitUntilABufferIsReleasedAndThenGetThatOne() throws Exception {
+  void l7_aReaderShouldBlockUntilABufferIsReleased() throws Exception {
     byte[] first = Objects.requireNonNull(pool.take());
     FutureTask<byte[]> next = exhaust(ChunkPool.CHUNKS_MAX - 1);
 
@@ -24,7 +24,7 @@ class ChunkPoolTest {
   }
 
   @Test
-  void closingShouldEndTheWaitForGood() throws Exception {
+  void closeShouldUnblockCurrentAndFutureReaders() throws Exception {
     FutureTask<byte[]> next = exhaust(ChunkPool.CHUNKS_MAX);
     pool.close();
     assertThat(next.get()).isNull();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class MasterConnectionTest {
   @Test
-  void shouldReadEmptyStringsInAnArrayAndStayInStep() throws IOException {
+  void shouldReadEmptyStringsInAnArrayWithoutDesyncing() throws IOException {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     try (ServerSocket listener = new ServerSocket(0, 1, loopback);
         MasterConnection connection =

@@ -29,7 +29,7 @@ class MasterHistoryTest {
   }
 
   @Test
-  void theSecondOffsetOfRedisShouldBeReadAsThatOfTheFirstByteNotShared() {
+  void secondReplOffsetShouldBeParsedAsTheFirstDivergentByte() {
     assertThat(MasterHistory.of(info(B.toString(), "101")))
         .isEqualTo(
             new MasterHistory(
@@ -39,7 +39,7 @@ class MasterHistoryTest {
   }
 
   @Test
-  void aMasterShouldHoldItsStreamFromTheOldestByteOfBacklogAndLogOn() {
+  void heldFromShouldBeTheOldestOffsetInBacklogOrAof() {
     Map<String, String> fields = info(NONE, "-1");
     fields.put("log_first_byte_offset", "11");
     assertThat(MasterHistory.of(fields)).extracting(MasterHistory::heldFrom).isEqualTo(10L);
@@ -61,7 +61,7 @@ class MasterHistoryTest {
     "master_repl_offset,99999999999999999999999",
     "role,slave"
   })
-  void anOddAnswerShouldTellNothing(String field, String value) {
+  void anUnusableInfoReplyShouldYieldNoHistory(String field, String value) {
     Map<String, String> fields = info(NONE, "-1");
     fields.put(field, value);
     assertThat(MasterHistory.of(fields)).isNull();
@@ -69,7 +69,7 @@ class MasterHistoryTest {
   }
 
   @Test
-  void whatMillraceHistoryAnswersShouldBeReadWholeOrNotAtAll() {
+  void aMalformedMillraceHistoryReplyShouldBeRejectedEntirely() {
     String a = A.toString();
     String b = B.toString();
     assertThat(MasterHistory.historyOf(List.of(a, "500", b, "100")))

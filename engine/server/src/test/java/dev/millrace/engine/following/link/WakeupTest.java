@@ -16,7 +16,7 @@ class WakeupTest {
   private final Wakeup wakeup = new Wakeup(Environment.SYSTEM);
 
   @Test
-  void shouldKeepASignalThatComesWhileTheWaiterIsAtWork() throws InterruptedException {
+  void shouldKeepASignalSentWhileTheThreadIsNotWaiting() throws InterruptedException {
     assertThat(wakeup.await(0)).isFalse();
     wakeup.signal();
     wakeup.signal();

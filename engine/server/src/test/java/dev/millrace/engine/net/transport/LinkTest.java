@@ -132,7 +132,7 @@ class LinkTest {
   }
 
   @Test
-  void bytesShouldLeaveInOrderHoweverTheyAreCutIntoRanges() throws IOException {
+  void bytesShouldBeSentInOrderForAnyRangeSize() throws IOException {
     Pair pair = connect();
     for (int rangeBytes : new int[] {Integer.MAX_VALUE / 2, 1_001, 70_000}) {
       byte[] bytes = randomBytes(MORE_THAN_A_SOCKET_HOLDS);
@@ -159,7 +159,7 @@ class LinkTest {
   }
 
   @Test
-  void moreSocketsThanThereAreBuffersShouldAllBeServed() throws IOException {
+  void shouldServeMoreSocketsThanThereAreBuffers() throws IOException {
     byte[] bytes = randomBytes(40_000);
     for (int i = 0; i < 3 * ProvidedBuffers.COUNT; i++) {
       assertThat(connect().client.write(ByteBuffer.wrap(bytes))).isEqualTo(bytes.length);
@@ -174,7 +174,7 @@ class LinkTest {
   }
 
   @Test
-  void aClientThatHasStoppedSendingShouldStillGetEverything() throws IOException {
+  void aHalfClosedClientShouldReceiveAllOutput() throws IOException {
     Pair pair = connect();
     pair.client.write(ByteBuffer.wrap(new byte[] {7}));
     pair.client.shutdownOutput();
@@ -227,7 +227,7 @@ class LinkTest {
   }
 
   @Test
-  void aResetRightAfterTheLastBytesShouldBeNoticedBeforeAndAfterTheAccept() throws IOException {
+  void aConnectionResetShouldBeDetectedBeforeOrAfterAccept() throws IOException {
     SocketChannel early = SocketChannel.open(address);
     reset(early);
     Pair before = accept(early);
@@ -247,7 +247,7 @@ class LinkTest {
   }
 
   @Test
-  void aSendThatWaitsForRoomShouldEndWhenTheClientIsGone() throws IOException {
+  void aBlockedSendShouldAbortWhenTheClientDisconnects() throws IOException {
     Pair pair = connect();
     pair.server.link.receiving(false);
     pair.server.send(new byte[MORE_THAN_A_SOCKET_HOLDS], MORE_THAN_A_SOCKET_HOLDS);
@@ -260,7 +260,7 @@ class LinkTest {
   }
 
   @Test
-  void whatIsSentJustBeforeACloseShouldArriveAndTheEndpointHearOfItLater() throws IOException {
+  void closeShouldDeliverSentBytesAndNotifyTheEndpointAsynchronously() throws IOException {
     Pair pair = connect();
     byte[] bytes = randomBytes(100);
     pair.server.send(bytes, bytes.length);
@@ -271,7 +271,7 @@ class LinkTest {
   }
 
   @Test
-  void aWakeUpShouldEndAWaitThatHasBegunOrHasYetToBegin() throws InterruptedException {
+  void wakeShouldInterruptTheCurrentOrNextPoll() throws InterruptedException {
     for (int i = 0; i < 100; i++) {
       Thread waker = Thread.ofPlatform().start(driver::wake);
       driver.poll(Wait.INDEFINITELY);
@@ -282,7 +282,7 @@ class LinkTest {
   }
 
   @Test
-  void aTcpSocketShouldKnowBothAddresses() throws IOException {
+  void aTcpSocketShouldReportLocalAndRemoteAddresses() throws IOException {
     Pair pair = connect();
     assertThat(pair.server.link.socket().local()).isEqualTo(address);
     assertThat(pair.server.link.socket().remote()).isEqualTo(pair.client.getLocalAddress());
