@@ -10,7 +10,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** The borders of this module, which stands above the engine. */
+/** The dependency rules of the benchmark module, which is layered on top of the engine. */
 @AnalyzeClasses(
     packages = "dev.millrace",
     importOptions = {ImportOption.DoNotIncludeTests.class, ImportOption.DoNotIncludeJars.class})
@@ -42,7 +42,8 @@ class BenchArchitectureTest {
           .dependOnClassesThat(
               resideInAnyPackage(
                       "dev.millrace.engine..", "dev.millrace.aof..", "dev.millrace.backlog..")
-                  // ClientArchitectureTest shows that the RESP client knows no server either.
+                  // ClientArchitectureTest ensures that the RESP client does not depend on server
+                  // code either.
                   .and(resideOutsideOfPackage("dev.millrace.engine.client")))
           .because("both servers are measured the same way, as processes");
 }

@@ -19,7 +19,7 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** Runs every benchmark once, small and in checked memory, so that none rots or leaks. */
+/** Runs every benchmark once, with small inputs and checked memory, to catch breakage and leaks. */
 @Tag("long")
 class BenchmarkSmokeTest {
   @Test

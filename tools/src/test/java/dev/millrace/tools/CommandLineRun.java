@@ -5,14 +5,15 @@ import java.io.StringWriter;
 import java.util.List;
 
 /**
- * One run of the command line, as {@code main} makes it but for the end of the JVM.
+ * The result of running the command line in-process, as {@code main} does but without exiting the
+ * JVM.
  *
  * @param status the exit code
- * @param out what it printed
- * @param err what it complained of
+ * @param out standard output
+ * @param err standard error
  */
 public record CommandLineRun(int status, String out, String err) {
-  /** Runs it with these arguments. */
+  /** Runs the command line with these arguments. */
   public static CommandLineRun of(Object... arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
@@ -26,7 +27,7 @@ public record CommandLineRun(int status, String out, String err) {
     return new CommandLineRun(status, out.toString(), err.toString());
   }
 
-  /** The lines it printed. */
+  /** The lines of standard output. */
   public List<String> lines() {
     return out.lines().toList();
   }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The launcher script in a checkout that nobody has built yet. */
+/** Tests the launcher script in an unbuilt checkout. */
 class LauncherTest {
   private static final Path SCRIPT = Path.of("..", "millrace").toAbsolutePath().normalize();
 
@@ -44,7 +44,7 @@ class LauncherTest {
     assertThat(run("server")).contains("is not built yet, and building needs Maven 3.8 or later");
   }
 
-  /** Runs the script with neither a home folder nor Maven, and returns what it says. */
+  /** Runs the script without a home directory or Maven, and returns its output. */
   private String run(String arguments) throws IOException, InterruptedException {
     Path script = Files.copy(SCRIPT, checkout.resolve("millrace"));
     Path tools = Files.createDirectories(directory.resolve("bin"));

@@ -14,14 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import redis.clients.jedis.Jedis;
 
-/** A server inside the test, with a client, on a data directory; its segments are small. */
+/** An in-process server with small AOF segments, and a client connected to it. */
 public final class LiveServer implements AutoCloseable {
   private static final int TIMEOUT_MILLIS = 30_000;
 
   private final Server server;
   private final Jedis client;
 
-  /** A server with more arguments of its command line. */
+  /** Starts a server with additional command-line arguments. */
   public LiveServer(Path directory, String... more) throws Exception {
     ServerParts plugins = ServerParts.found();
     Config config = new Config(Mode.STANDALONE, plugins::declare);
@@ -53,12 +53,12 @@ public final class LiveServer implements AutoCloseable {
     return new Jedis("127.0.0.1", server.port(), TIMEOUT_MILLIS);
   }
 
-  /** Where it listens, on 127.0.0.1. */
+  /** The listening port on 127.0.0.1. */
   public int port() {
     return server.port();
   }
 
-  /** A connection to it. */
+  /** The shared client connection. */
   public Jedis client() {
     return client;
   }

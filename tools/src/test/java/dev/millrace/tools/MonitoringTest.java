@@ -220,7 +220,7 @@ class MonitoringTest {
     return node;
   }
 
-  /** Waits until the node's metrics contain these texts, then has promtool check them. */
+  /** Waits until the node's metrics contain these strings, then validates them with promtool. */
   private void check(Node node, String... expected) throws Exception {
     await()
         .atMost(Duration.ofMinutes(1))

@@ -10,9 +10,9 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.stream.Stream;
 
 /**
- * What each plugin may import of the rest of Millrace. These lists are meant to shrink: before
- * adding to one, see whether a command or {@code PartContext} can give the plugin what it needs.
- * The test is in this module because it is the first that has all plugins on its class path.
+ * The Millrace packages that each plugin may import. These lists are meant to shrink: before
+ * extending one, check whether a command or {@code PartContext} can provide what the plugin needs.
+ * The test is in this module because it is the first with all plugins on its class path.
  */
 @AnalyzeClasses(
     packages = "dev.millrace.engine",

@@ -11,7 +11,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What the JVM makes of the flags that a server is started with. */
+/** Tests the effective JVM settings that result from the server's flag files. */
 class ServerFlagsTest {
   private static String settings(String... ofTheUser) throws Exception {
     List<String> command = new ArrayList<>();

@@ -8,7 +8,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** The borders of this module. Think hard about layering before adding to an allow-list. */
+/** The dependency rules of this module. Consider the layering before extending an allow-list. */
 @AnalyzeClasses(
     packages = "dev.millrace.tools",
     importOptions = ImportOption.DoNotIncludeTests.class)
@@ -44,7 +44,7 @@ class ToolsArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage("software.amazon..");
 
-  /** Each of these can call a metadata service that the user has not allowed. */
+  /** These SDK providers can call a metadata service without the user's consent. */
   @ArchTest
   static final ArchRule NO_DEFAULT_CHAIN_OF_THE_SDK_IS_USED =
       noClasses()
@@ -53,7 +53,10 @@ class ToolsArchitectureTest {
           .haveNameMatching(
               "software\\.amazon\\..*\\.(Default(Credentials|AwsRegion)|ProfileCredentials|(Sts)?WebIdentityTokenFile|InstanceProfileRegion).*");
 
-  /** Its initializer adds a shutdown hook, which fails if the first use comes after SIGTERM. */
+  /**
+   * ServerProcess's static initializer adds a shutdown hook, which fails if the class is first used
+   * after SIGTERM.
+   */
   @ArchTest
   static final ArchRule ONLY_THE_DEMO_USES_SERVER_PROCESS =
       noClasses()

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.ExitCode;
 
-/** Both runs, as small as they can be. Their times mean nothing. */
+/** Smoke tests of the latency benchmarks at minimal size. The measured times are meaningless. */
 @Tag("server")
 @Tag("long")
 class LatencyCommandTest {
@@ -38,7 +38,7 @@ class LatencyCommandTest {
         new PrintWriter(progress));
   }
 
-  /** A number in the first row that begins so, under this heading. */
+  /** Returns a number from the first row under {@code heading} that starts with {@code row}. */
   private double cell(String heading, String row, int column) {
     String text = tables.toString();
     String line =
@@ -87,7 +87,8 @@ class LatencyCommandTest {
       assertThat(cell("Saves", server, 2)).as("rewrites").isGreaterThanOrEqualTo(3);
       assertThat(cell("Saves", server, 4)).as("full syncs").isZero();
       if (countsWrites) {
-        // The AOF is 1, and three bases of 0.5 MB add 0.15 of the 10 MB that the clients send.
+        // Write amplification: 1.0 for the AOF, plus 0.15 for three 0.5 MB bases per 10 MB of
+        // client writes.
         assertThat(cell("Saves", server, 5)).as("%s", tables).isGreaterThan(1.12);
       }
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
 import org.xml.sax.InputSource;
 
-/** The tables and the chart, from invented samples. */
+/** Tests the tables and the chart with synthetic samples. */
 class LatencyReportTest {
   private static final long NANOS = 2_000_000_000;
   private static final Lineup LINEUP =
@@ -34,7 +34,7 @@ class LatencyReportTest {
         Map.of("main", Math.round(scale * percent / 100 * NANOS), "forks", 0L));
   }
 
-  /** Three rounds, in which the whole machine is slower by a factor. */
+  /** Builds three rounds, each scaled by a different machine-wide speed factor. */
   private static Point point(String load) {
     Level level = Level.parse(load);
     Comparison rounds = new Comparison(level.title(50_000), LINEUP.peerTitles());

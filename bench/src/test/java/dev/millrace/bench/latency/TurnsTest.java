@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class TurnsTest {
-  /** Counts a save when it ends, which is after a number of polls. */
+  /** A fake server whose save completes, and is counted, after a set number of polls. */
   private static final class FakeServer implements Saver {
     private final String title;
     private long snapshots;
@@ -42,7 +42,7 @@ class TurnsTest {
   private final Turns<FakeServer> turns = new Turns<>(both, new SplittableRandom(1));
   private int attempts;
 
-  /** A sample that tells which attempt it is from. */
+  /** Returns a sample whose request count is the attempt number. */
   private Sample attempt() {
     return new Sample(new Run(++attempts, 1, 0), Map.of());
   }

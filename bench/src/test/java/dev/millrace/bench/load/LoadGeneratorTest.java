@@ -103,7 +103,7 @@ class LoadGeneratorTest {
         NativeLoad load = mix(generator, server)) {
       client.call("CLIENT PAUSE 1500");
 
-      // 2,000 requests are due in the first second, and the three clients can send 192 of them.
+      // 2,000 requests are due in the first second, but the three paused clients can send only 192.
       Run run = load.runAtRate(1000 * MILLISECOND, 2000, 1);
 
       double endMicros = run.nanos() / 1e3;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What the load generator sends and how it counts what comes back. */
+/** Tests the load generator's requests and its counting of replies. */
 class LoadTest {
   private static final long SEED = 4711;
 
@@ -90,7 +90,8 @@ class LoadTest {
   void shouldDrawFewKeysOftenAndMostRarelyWithZipf() {
     int[] drawn = draw(KeyDraw.zipf(1000, new SplittableRandom(SEED)), 1000);
     Arrays.sort(drawn);
-    // The most frequent of 1000 has a probability of 1 / sum(n^-0.99) = 0.13, the second half that.
+    // The top key of 1000 has probability 1 / sum(n^-0.99) = 0.13, and the next key about half of
+    // that.
     assertThat(drawn[999]).as("seed %d", SEED).isBetween(12_000, 14_500);
     assertThat(drawn[998]).as("seed %d", SEED).isBetween(5_800, 7_500);
   }

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import picocli.CommandLine;
 
 /**
- * Each run once, as small as it still shows something, against both servers; all at once, for they
- * mostly wait. Their figures mean nothing.
+ * Smoke tests of each replication benchmark at minimal size, against Millrace and Redis. They run
+ * concurrently because they mostly wait. The measured figures are meaningless.
  */
 @Tag("server")
 @Tag("long")
@@ -78,7 +78,7 @@ class ReplicationRunsTest {
     assertThat(column(table, "Redis, default backlog")).containsEntry("full syncs", "1");
     for (Map<String, String> each : table.values()) {
       assertThat(number(each, "from reconnect until caught up, s")).isPositive();
-      // What was written meanwhile, or all keys: several megabytes either way.
+      // Both a partial resync and a full sync transfer several megabytes.
       assertThat(number(each, "transferred to the replica, MB")).isGreaterThan(2);
       assertThat(number(each, "master's p99 undisturbed, ms")).isPositive();
       assertThat(number(each, "master's p99.9 during the resync, ms")).isPositive();
@@ -169,7 +169,7 @@ class ReplicationRunsTest {
     Map<String, String> redis = column(table, REDIS);
     assertThat(millrace).containsEntry("rdb_last_cow_size, MB", "0.0");
     for (Map<String, String> each : List.of(millrace, redis)) {
-      // Millrace has the time its executor took to begin there.
+      // Millrace does not fork; this field is the executor's time to start the snapshot.
       assertThat(number(each, "latest fork, ms")).isPositive();
       assertThat(number(each, "duration, s")).isPositive();
       assertThat(number(each, "p50 undisturbed, ms")).isPositive();
@@ -306,12 +306,12 @@ class ReplicationRunsTest {
         .matches("[1-9][\\d,]+ \\(.*");
   }
 
-  /** Does a run; returns its table by contender and figure. */
+  /** Runs a benchmark and returns its table, by contender and metric. */
   private static Map<String, Map<String, String>> run(String words, String... more) {
     return columns(report(words, more));
   }
 
-  /** Does a run that must fail; returns its error message. */
+  /** Runs a benchmark that must fail, and returns its error message. */
   private static String failure(Contender first, String words) {
     CommandLine line = ReplicationRuns.commandLine(first, System.out);
     StringWriter errors = new StringWriter();

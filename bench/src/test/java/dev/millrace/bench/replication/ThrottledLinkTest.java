@@ -9,7 +9,7 @@ import java.net.Socket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the link between a master and its slow replica carries. */
+/** Tests the rate-limited link between a master and a slow replica. */
 @Tag("long")
 class ThrottledLinkTest {
   private static final int BYTES = 500_000;
@@ -26,7 +26,7 @@ class ThrottledLinkTest {
       long start = System.nanoTime();
       Thread.ofPlatform().daemon().start(() -> writeAndClose(server));
       assertThat(client.getInputStream().readAllBytes()).hasSize(BYTES);
-      // Half a second's worth; the first slices are free.
+      // The transfer takes half a second at this rate, less an initial burst.
       assertThat(System.nanoTime() - start).isGreaterThan(400_000_000L);
       assertThat(link.drops()).isEqualTo(1);
     }

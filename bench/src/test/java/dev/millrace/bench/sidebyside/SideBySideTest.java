@@ -18,7 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.ExitCode;
 
-/** The comparison, as small as it can be. Its figures mean nothing. */
+/**
+ * Smoke tests of the side-by-side benchmark at minimal size. The measured figures are meaningless.
+ */
 @Tag("server")
 @Tag("long")
 class SideBySideTest {

@@ -21,7 +21,8 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import redis.clients.jedis.Jedis;
 
 /**
- * Each test runs example test classes in a JUnit of their own, and checks which server they got.
+ * Each test runs sample test classes in a nested JUnit launcher, and checks which server they
+ * received.
  */
 @Timeout(60)
 @Tag("server")

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import redis.clients.jedis.Jedis;
 
-/** A server in the program's own process. */
+/** Tests the embedded server. */
 @Timeout(60)
 @Tag("server")
 @ExtendWith(MillraceExtension.class)
@@ -36,7 +36,7 @@ class MillraceTest {
   private static final int USAGE = 1;
   private static final int TIMEOUT_MILLIS = 30_000;
 
-  /** An application that has no library at all. A test starts it in a JVM of its own. */
+  /** An application with no dependencies, which a test runs in a separate JVM. */
   static final class Program {
     private Program() {}
 

@@ -63,7 +63,7 @@ class PackagesTest {
     }
   }
 
-  /** Runs a program in the directory, without the environment of this one; what it printed. */
+  /** Runs a program in the test directory with a clean environment, and returns its output. */
   private String run(String... command) throws IOException, InterruptedException {
     Path output = directory.resolve("output");
     Process process =
@@ -105,7 +105,7 @@ class PackagesTest {
     use(List.of(program, "server", "--port", Integer.toString(port), "--dir", data.toString()));
     assertThat(run(program, "aof", "verify", data.toString())).contains("Intact");
 
-    // Refused if the classes it has kept were not for these files.
+    // With AOTMode=on, the JVM fails if the AOT cache does not match these jars.
     String java = directory.resolve("lib/runtime/bin/java").toString();
     List<String> kept = new ArrayList<>(List.of(java));
     for (String flags : List.of("jvm", "program", "server")) {

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /**
- * Each test has a copy of one log that a server wrote and closed in order: about 5 MB in segments
- * of 1 MB, with a base in the middle and the segments before it kept.
+ * Each test gets a copy of a cleanly closed AOF: about 5 MB in 1 MB segments, with a base in the
+ * middle and the earlier segments retained.
  */
 @Timeout(60)
 @Tag("server")
@@ -168,7 +168,7 @@ class AofCommandsTest {
             .orElseThrow();
     int position = (int) (Files.size(log.resolve(damaged)) / 2);
     flip(damaged, position);
-    // A second one further on is not the first.
+    // Add a later corruption, which must not be reported as the first.
     flip(segments().getLast(), 100);
 
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
@@ -308,7 +308,7 @@ class AofCommandsTest {
         CommandLineRun.of("aof", "dump", data, "--from", from, "--to", from + 1, "--full");
     assertThat(run.lines().subList(1, run.lines().size()))
         .containsExactly(from + " SET key:0 " + VALUE);
-    // The offset of the byte after: the range begins at the next command.
+    // An offset inside a command starts the dump at the next command.
     assertThat(CommandLineRun.of("aof", "dump", data, "--from", from + 1).lines().get(1))
         .isEqualTo(all.get(5));
   }
@@ -404,7 +404,8 @@ class AofCommandsTest {
 
   @Test
   void truncateShouldRefuseTheLogOfAServerWhoseProcessIsNotToBeSeen() throws Exception {
-    // That of this process is not looked for, as one in another container cannot be.
+    // The process scan skips this JVM, so the in-process server is as invisible as one in another
+    // container.
     try (LiveServer server = new LiveServer(data)) {
       CommandLineRun run = CommandLineRun.of("aof", "truncate", data, baseOffset());
       assertThat(run.status()).isEqualTo(1);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.util.SafeEncoder;
 
-/** A backup goes on where it was, and is a data directory. */
+/** Tests that a backup resumes incrementally and can be used as a data directory. */
 @Timeout(60)
 @Tag("server")
 class BackupCommandTest {

@@ -9,7 +9,7 @@ import java.time.ZonedDateTime;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Times as people type them. */
+/** Tests the parsing of user-supplied times. */
 class MomentTest {
   private static final ZonedDateTime NOW =
       ZonedDateTime.parse("2026-01-31T18:41:00.999+01:00[Europe/Berlin]");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.params.SetParams;
 
-/** What a log tells of the past, and brings back from it, while its server goes on. */
+/** Tests key history and point-in-time recovery from the AOF of a running server. */
 @Timeout(60)
 @Tag("server")
 class PastTest {

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a backup's files restore, without a server: whole, corrupt, or copied while they grow. */
+/**
+ * Tests restoring from backup files without a server. The files are intact, corrupt, or copied
+ * while being written.
+ */
 class BackupFilesTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
   private static final long START = 1_700_000_000L;

@@ -37,7 +37,10 @@ record BackupReader(Location location) implements AutoCloseable {
     return out.toString();
   }
 
-  /** Restores every second that {@code backup status} lists, and returns them. */
+  /**
+   * Restores and verifies every second that {@code backup status} lists as covered, and returns
+   * those seconds.
+   */
   NavigableSet<Long> restoreListed(ModelMaster master) throws IOException {
     String status = status();
     assertThat(status).doesNotContain("error");

@@ -25,7 +25,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.util.SafeEncoder;
 
-/** The commands on a bucket, with real servers. */
+/** Tests the backup commands against an S3 bucket, with real servers. */
 @Timeout(180)
 @Tag("server")
 class BucketCommandsTest {

@@ -227,7 +227,8 @@ class BucketEndToEndTest {
   }
 
   /**
-   * The resource is the output of two runs of {@code backup --once} of a release without buckets.
+   * The test resource was written by two runs of {@code backup --once} in a release without bucket
+   * support.
    */
   @Test
   void aDirectoryOfAnEarlierReleaseShouldBeCopiedIntoABucket() throws IOException {

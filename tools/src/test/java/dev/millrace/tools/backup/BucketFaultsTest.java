@@ -19,9 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Writers without a lease compete for a bucket whose requests fail, lose their replies or land
- * late, through failovers and pruning. The bucket after every single change is what a killed writer
- * leaves: each second that its status lists must restore, and a new writer must continue it.
+ * Writers without a lease compete for a bucket during failovers and pruning, while requests fail,
+ * lose their replies or arrive late. Every change to the bucket is treated as a crash point: each
+ * second that its status lists must be restorable, and a new writer must be able to resume.
  */
 class BucketFaultsTest {
   private static final int SECONDS = 45;
@@ -91,7 +91,7 @@ class BucketFaultsTest {
       case 5 -> master.forgetStream();
       default -> {}
     }
-    // A new master writes at once, so that its first time mark tells it from the old one.
+    // A new master writes immediately, so that its first time mark differs from the old master's.
     master.tick(random.nextInt(event < 5 ? 1 : 0, 4));
   }
 
@@ -102,7 +102,7 @@ class BucketFaultsTest {
         case 0, 1 -> writer.takeBase();
         case 2 -> writer.disconnect();
         case 3 -> {
-          // Paused.
+          // The writer is paused for this step.
         }
         default -> {
           writer.receive();
@@ -125,7 +125,7 @@ class BucketFaultsTest {
     try {
       writer.close();
     } catch (IOException asIfKilled) {
-      // What it has not uploaded is lost with it.
+      // Data that the writer had not uploaded is lost, as in a crash.
     }
   }
 

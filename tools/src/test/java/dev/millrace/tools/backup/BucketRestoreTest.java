@@ -27,7 +27,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is read from a bucket, what happens when it is not intact, and copies into one. */
+/**
+ * Tests restoring from a bucket, including missing or corrupt objects, and copying a backup into a
+ * bucket.
+ */
 class BucketRestoreTest {
   private static final String BUCKET = "s3://backups";
 
@@ -57,7 +60,7 @@ class BucketRestoreTest {
         .toList();
   }
 
-  /** A base, a segment and three tails, as a running writer leaves them. */
+  /** Returns the bucket of a running writer: a base, a segment and three tail objects. */
   private MemoryStore running() throws IOException {
     try (SteppedBackup backup = new SteppedBackup(master, bucket, root, 1)) {
       follow(backup, 3);
@@ -198,7 +201,7 @@ class BucketRestoreTest {
     assertThat(made.resolve("appendonlydir/base-0.rdb")).hasBinaryContent(dataset);
     assertThat(made.resolve("appendonlydir/stream-" + "0".repeat(20) + ".aof"))
         .hasBinaryContent(large);
-    // One request for the index of each part that is there, and one more for the torn part.
+    // Expect one index request per downloaded part, plus one request to refetch the corrupt part.
     assertThat(read.stream().filter(name -> name.contains(" ")))
         .containsExactlyInAnyOrder("base 0", "base 1", "base 2", "base 2", "stream 0", "stream 1");
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The known failures of continuous backups in a bucket, and what the writer does about each. */
+/** Tests how the writer handles the known failure modes of a continuous backup to a bucket. */
 class BucketWriterTest {
   private static final MemoryStore.Hook UNREACHABLE =
       (_, name) -> {
@@ -44,7 +44,7 @@ class BucketWriterTest {
     try {
       backup.close();
     } catch (IOException replacedOrUnreachable) {
-      // Some tests end that way.
+      // Expected: some tests leave the writer replaced or the store unreachable.
     }
   }
 

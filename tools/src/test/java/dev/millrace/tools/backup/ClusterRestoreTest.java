@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
 /**
- * Restores of two shards' backups to the moments of a slot migration, without a server. The streams
- * of imports have no labels, as in earlier releases.
+ * Restores the backups of two shards to points in time during a slot migration, without a server.
+ * Imported writes carry no migration labels, as in earlier releases.
  */
 class ClusterRestoreTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
@@ -50,7 +50,7 @@ class ClusterRestoreTest {
   private final Shard source = new Shard("shard-source");
   private final Shard target = new Shard("shard-target");
 
-  /** What a shard writes in each second. */
+  /** The writes of one shard, by second. */
   private final class Shard {
     private final String name;
     private final Map<Integer, List<String>> writes = new TreeMap<>();
@@ -61,7 +61,7 @@ class ClusterRestoreTest {
       this.name = name;
     }
 
-    /** A bar separates the arguments of a command. */
+    /** Adds commands at the given second. Arguments are separated by {@code |}. */
     void at(int second, String... commands) {
       writes.computeIfAbsent(second, _ -> new ArrayList<>()).addAll(List.of(commands));
     }

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Which marks of a promoted replica date the writes that a backup missed during a failover. */
+/**
+ * Tests which time marks of a promoted replica are used to timestamp the writes that a backup
+ * missed during a failover.
+ */
 class MasterClockTest {
   private static final TimeMark LAST_OF_OLD_MASTER = new TimeMark(100, 31_500, MASTER);
 

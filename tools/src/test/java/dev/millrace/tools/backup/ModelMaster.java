@@ -22,8 +22,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * A master without a server, and its clock. It only appends to keys, so a byte of its stream that
- * is lost, repeated or reordered changes its data.
+ * A model of a master and its clock. All writes are APPENDs, so any lost, duplicated or reordered
+ * stream data changes the dataset.
  */
 final class ModelMaster implements InstantSource {
   private static final Pattern APPEND =
@@ -62,7 +62,7 @@ final class ModelMaster implements InstantSource {
     return stream.length();
   }
 
-  /** Lets a second with this many writes pass. */
+  /** Advances the clock by one second and performs {@code count} writes. */
   void tick(int count) {
     second++;
     for (int i = 0; i < count; i++) {
@@ -72,7 +72,7 @@ final class ModelMaster implements InstantSource {
     seconds.put(second, new Past(id, stream));
   }
 
-  /** Lets time pass without a record of it. */
+  /** Advances the clock by {@code count} seconds without recording time marks. */
   void skip(long count) {
     second += count;
   }
@@ -95,7 +95,7 @@ final class ModelMaster implements InstantSource {
     id = nextId();
   }
 
-  /** Its retention deletes all that it has written. */
+  /** Simulates retention deleting the whole stream written so far. */
   void forgetStream() {
     keptFrom = offset();
   }
@@ -114,7 +114,7 @@ final class ModelMaster implements InstantSource {
     return stream.substring((int) offset).getBytes(ISO_8859_1);
   }
 
-  /** Its own marks after one. */
+  /** The current master's time marks after {@code known}. */
   List<TimeMark> marksAfter(TimeMark known) {
     return seconds.tailMap(known.millis() / 1000, false).entrySet().stream()
         .filter(past -> past.getValue().id.equals(id))
@@ -127,7 +127,7 @@ final class ModelMaster implements InstantSource {
         .toList();
   }
 
-  /** An RDB file without a checksum, whose lengths take 14 bits. */
+  /** Returns the dataset as an RDB with 14-bit length encoding and no checksum. */
   byte[] dataset() {
     StringBuilder rdb = new StringBuilder("REDIS0010");
     replay(new TreeMap<>(), stream)
@@ -143,7 +143,7 @@ final class ModelMaster implements InstantSource {
     return replay(new TreeMap<>(), seconds.floorEntry(atSecond).getValue().stream);
   }
 
-  /** The data of a point, from the files that a server would be given. */
+  /** Rebuilds the dataset at a restore point from its base and segments. */
   static Map<String, String> dataOf(RestorePoint point) throws IOException {
     byte[] rdb = Files.readAllBytes(Objects.requireNonNull(point.baseFile()));
     Map<String, String> data = new TreeMap<>();

@@ -58,7 +58,8 @@ class OverlappingBranchesTest {
       boolean inBucket, boolean fullSync) throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
-      // So that the copy's marks stay out, and mislead no restore once the old branch is pruned.
+      // This keeps the old copy's time marks out of the new branch, where they would mislead a
+      // restore once the old branch is pruned.
       assertThat(backup.target.lastKnown(master.offset(), true)).isEqualTo(markAt(6));
       master.skip(3);
       master.tick(0);

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /**
- * Writers and a pruning backup through restarts and failovers that lose writes. Restores to random
- * seconds equal a model of that second.
+ * Runs writers and a backup with pruning across restarts and lossy failovers. A restore to a random
+ * second must match the model at that second.
  */
 @Tag("long")
 @Timeout(300)
@@ -82,7 +82,7 @@ class PointInTimeRecoveryTest {
     }
   }
 
-  /** Writes more than the backup may keep, until it has pruned its first base. */
+  /** Writes past the backup's size limit, and waits until its first base is pruned. */
   private static void overflow(LiveServer master, RunningBackup running, Path backup)
       throws IOException {
     for (int i = 0; i < 40; i++) {
@@ -115,7 +115,7 @@ class PointInTimeRecoveryTest {
     return replica;
   }
 
-  /** Two writers take turns for so many seconds. */
+  /** Writes from two connections for {@code count} seconds. */
   private void write(LiveServer master, int count) {
     long end = System.currentTimeMillis() / 1000 + count;
     try (Jedis second = master.connect()) {

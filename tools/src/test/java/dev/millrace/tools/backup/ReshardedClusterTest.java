@@ -35,7 +35,10 @@ import redis.clients.jedis.params.MigrateParams;
 import redis.clients.jedis.util.JedisClusterCRC16;
 import redis.clients.jedis.util.SafeEncoder;
 
-/** The change stream, its example consumer and a backup, while slots move in both ways. */
+/**
+ * Tests the change stream, its example consumer and a backup during both atomic and key-by-key slot
+ * migrations.
+ */
 @Tag("server")
 @Tag("long")
 @Timeout(300)
@@ -44,7 +47,7 @@ class ReshardedClusterTest {
   private static final String STREAM = "changes";
   private static final int SLOTS = 16384;
 
-  /** The keys with this hash tag are in the slot of the stream's name. */
+  /** Hash tags. The first maps to the same slot as the change stream's key. */
   private static final List<String> TAGS = List.of(STREAM, "a", "b", "c");
 
   @TempDir Path root;
@@ -135,7 +138,7 @@ class ReshardedClusterTest {
     }
   }
 
-  /** APPEND shows a change that is lost, repeated or out of order. */
+  /** Uses APPEND, so that a lost, duplicated or reordered change is detected. */
   private void write() {
     for (int i = 0; i < 150; i++) {
       String key = "{" + TAGS.get(random.nextInt(TAGS.size())) + "}" + random.nextInt(20);
@@ -220,7 +223,8 @@ class ReshardedClusterTest {
   }
 
   /**
-   * Keeps an import in the state "following", because a replica of the target does not acknowledge.
+   * Adds a replica that never acknowledges, which holds imports into its master in the "following"
+   * state.
    */
   private LiveServer stalledReplicaOf(LiveServer master) throws Exception {
     LiveServer replica = replicaOf(master);
@@ -354,7 +358,8 @@ class ReshardedClusterTest {
     write();
     awaitModelIn(copy);
 
-    // With slots moving in both directions, each shard is read too early for one of them.
+    // Slots move in both directions, so the consumer reads the target before the source for at
+    // least one of them.
     consumer.destroyForcibly().waitFor();
     write();
     importSlot(second, first, "b");

@@ -23,7 +23,7 @@ final class RunningBackup implements AutoCloseable {
     thread = Thread.ofPlatform().start(() -> CommandLineRun.of(arguments));
   }
 
-  /** Waits until the backup covers the present. */
+  /** Waits until the backup covers the current time. */
   void awaitCaughtUp() {
     long now = System.currentTimeMillis();
     Awaitility.await()

@@ -50,7 +50,7 @@ final class SteppedBackup implements AutoCloseable {
     return new Bucket(store, new Transfers(Runnable::run));
   }
 
-  /** Receives what the master has written, and uploads what is due. */
+  /** Receives the master's new writes and runs any uploads that are due. */
   void step() throws IOException {
     receive();
     upload();
@@ -98,7 +98,7 @@ final class SteppedBackup implements AutoCloseable {
     return opened;
   }
 
-  /** Takes a base, if anything was written since the last. */
+  /** Takes a new base if there were writes since the previous base. */
   void takeBase() throws IOException {
     BranchWriter open = receive();
     target.flush();

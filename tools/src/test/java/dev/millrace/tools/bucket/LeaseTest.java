@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** A second process waits until the first has stopped, whatever their clocks say. */
+/**
+ * Tests that a second process acquires the lease only after the holder has stopped, regardless of
+ * clock skew.
+ */
 class LeaseTest {
   private static final Duration TERM = Duration.ofSeconds(50);
 

@@ -17,7 +17,9 @@ import javax.net.ssl.SSLSocket;
 
 /** How the processes of a deployment reach each other: names, certificates, users and passwords. */
 final class Access {
-  /** With {@link Feature#ACL_USERS} each has the rights that the manual lists, and no more. */
+  /**
+   * With {@link Feature#ACL_USERS}, each user has exactly the permissions that the manual lists.
+   */
   enum User {
     ADMIN("~* &* +@all"),
     APP("~* +@all -@admin -@dangerous"),
@@ -36,7 +38,7 @@ final class Access {
       this.rules = rules;
     }
 
-    /** A voter has few commands, and refuses rules that name others. */
+    /** The ACL rules on a voter, which rejects rules for commands that it does not have. */
     private String rulesAtVoters() {
       return switch (this) {
         case ADMIN -> rules;
@@ -93,7 +95,7 @@ final class Access {
   }
 
   void assertShowsCurrentCertificate(int port) throws Exception {
-    // A context of its own resumes no session.
+    // Use a new SSLContext, so that no session is resumed.
     try (SSLSocket socket =
         (SSLSocket)
             context().getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port)) {
@@ -118,7 +120,7 @@ final class Access {
     return plan.has(Feature.ACL_USERS) ? user.name().toLowerCase(Locale.ROOT) : "default";
   }
 
-  /** The directives by which any server listens. */
+  /** The port and TLS directives for any kind of server. */
   List<String> listening(int port) {
     if (!plan.has(Feature.TLS)) {
       return List.of("port " + port);
@@ -134,7 +136,10 @@ final class Access {
         "tls-ca-cert-file " + directory.resolve("ca.crt"));
   }
 
-  /** The directives of a node or a voter for its users, and for its own login at the others. */
+  /**
+   * The directives that define a node's or voter's users, and its credentials for connecting to
+   * peers.
+   */
   List<String> logins(Server.Role role) {
     List<String> lines = new ArrayList<>(List.of("masterauth " + password));
     if (!plan.has(Feature.ACL_USERS)) {

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A {@code millrace backup} process, and restores from what it has written. */
+/** Runs a {@code millrace backup} process and restores from its output. */
 final class Backup implements AutoCloseable {
   private static final Pattern END =
       Pattern.compile("(?m)^millrace_backup_end_timestamp_seconds (\\d+)");
@@ -66,7 +66,7 @@ final class Backup implements AutoCloseable {
         });
   }
 
-  /** The dataset at the end of that second. */
+  /** Restores the dataset as of the end of {@code second} and returns it. */
   Map<String, String> restore(long second, int scratchPort) {
     try (RespClient scratch = RespClient.connect(scratchPort)) {
       scratch.text("FLUSHDB");

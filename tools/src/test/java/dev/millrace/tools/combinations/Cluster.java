@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 class Cluster extends Deployment {
   private static final int SLOTS = 16_384;
 
-  /** A node that has lost its volume no longer knows the ID that the others must forget. */
+  /** Node IDs, saved for CLUSTER FORGET because a node that loses its volume also loses its ID. */
   private final Map<Server, String> ids = new HashMap<>();
 
   private final List<String> forgottenIds = new ArrayList<>();
@@ -113,7 +113,7 @@ class Cluster extends Deployment {
     forgetEverywhere(id(gone));
   }
 
-  /** A node that has heard of it from another has forgotten it already. */
+  /** Sends CLUSTER FORGET to all nodes. Some may already have forgotten the ID through gossip. */
   private void forgetEverywhere(String id) {
     for (Server node : nodes()) {
       Waits.until(
@@ -124,7 +124,9 @@ class Cluster extends Deployment {
     }
   }
 
-  /** Its nodes.conf may list nodes that have been removed since. */
+  /**
+   * Repeats CLUSTER FORGET, because the restored nodes.conf may list nodes that were removed later.
+   */
   @Override
   final void startRestored(Server node) throws IOException {
     node.start();
@@ -167,7 +169,7 @@ class Cluster extends Deployment {
           .as("%s", node)
           .hasLineCount(nodes().size())
           .doesNotContain(",fail", "handshake", "noaddr", "disconnected", "[");
-      // The ID, the role, the master and the slots.
+      // Keep only each node's ID, role, master and slots.
       views.add(
           view.lines()
               .map(line -> line.replaceAll(" \\S+ (myself,)?(\\S+ \\S+) .* connected", " $2"))
@@ -193,8 +195,8 @@ class Cluster extends Deployment {
   }
 
   /**
-   * An atomic import. It lasts until {@code halfway} ends, because the target's replica stalls. The
-   * target stalls too, so that its copy is out of date.
+   * Runs an atomic import, held open until {@code halfway} returns by pausing the target's replica.
+   * The target is paused too, so that its copy falls behind.
    */
   final void importSlot(int slot, Shard shard, Runnable halfway) throws Exception {
     Server target = shard.master();

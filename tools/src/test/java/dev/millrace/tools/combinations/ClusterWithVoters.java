@@ -28,7 +28,7 @@ final class ClusterWithVoters extends Cluster {
     return shard.master();
   }
 
-  /** A follower finds its master by itself. */
+  /** Nothing to do: a follower discovers its master automatically. */
   @Override
   void follow(Server node, Server master) {}
 

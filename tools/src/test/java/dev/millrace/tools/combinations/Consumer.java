@@ -17,16 +17,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A reader of every shard's change stream, in both ways that the manual describes: it builds a
- * copy, and it reacts to what clients write. The copy of each shard is a database of a scratch
- * server.
+ * Consumes every shard's change stream in both ways that the manual describes: building a copy, and
+ * reacting to client writes. Each shard's copy is a database on a scratch server.
  */
 final class Consumer implements AutoCloseable {
   static final String STREAM = "changes";
   private static final Pattern CANNOT_CONTINUE =
       Pattern.compile("diverged|does not know|beyond the end|AOF starts at|no longer exists");
 
-  /** What the consumer has of one shard. */
+  /** The consumer's state for one shard. */
   private static final class Copy {
     private final int database;
     private final List<String> clientWrites = new ArrayList<>();
@@ -109,7 +108,7 @@ final class Consumer implements AutoCloseable {
   private synchronized void apply(String shard, String from, List<?> entries) {
     Copy copy = select(shard);
     if (!copy.lastId.equals(from)) {
-      return; // It was discarded during the read.
+      return; // The copy was discarded during the read.
     }
     for (Object entry : entries) {
       List<?> fields = Replies.list(Replies.list(entry).get(1));
@@ -138,7 +137,7 @@ final class Consumer implements AutoCloseable {
     copy.lastId = "0";
   }
 
-  /** Goes on as a new consumer would, with nothing. */
+  /** Discards all state and restarts from the beginning, like a new consumer. */
   synchronized void startOver() {
     List.copyOf(copies.keySet()).forEach(this::discard);
   }
@@ -155,7 +154,7 @@ final class Consumer implements AutoCloseable {
         .containsExactlyInAnyOrderEntriesOf(dataset);
   }
 
-  /** A reader that took a move for a client's write would lose keys, or act twice. */
+  /** A reader that mistook a migration write for a client write would lose keys or act twice. */
   synchronized void assertSawEachClientWriteAtMostOnceAndNoOther() {
     List<String> writes =
         copies.values().stream().flatMap(copy -> copy.clientWrites.stream()).toList();

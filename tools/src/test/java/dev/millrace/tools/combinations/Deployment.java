@@ -31,7 +31,7 @@ abstract class Deployment {
       return nodes.stream().filter(other -> other != node).toList();
     }
 
-    /** Waits until the replicas have all that the master has now. */
+    /** Waits until the replicas reach the master's current offset. */
     void awaitReplication() {
       Server master = master();
       long offset = Long.parseLong(master.info("master_repl_offset"));
@@ -88,7 +88,7 @@ abstract class Deployment {
     node.start();
   }
 
-  /** Puts a monitor without state in the place of one that has been killed. */
+  /** Replaces a killed Sentinel or voter with one that has no state. */
   void replaceMonitor(Server lost, boolean atSameAddress) throws Exception {
     throw new IllegalStateException("this deployment has no monitors");
   }
@@ -96,7 +96,7 @@ abstract class Deployment {
   /** Gives the monitors the new password, while the nodes accept both. */
   void changeMonitorsPassword() throws Exception {}
 
-  /** The servers whose addresses clients and the backup are given. */
+  /** The seed servers for clients and the backup. */
   List<Server> entryPoints() {
     return monitors.isEmpty() || site.plan.kind().isCluster() ? nodes() : monitors;
   }
@@ -162,7 +162,7 @@ abstract class Deployment {
             assertThat(shard.others(former)).anyMatch(node -> node.info("role").equals("master")));
   }
 
-  /** Asserts that each monitor names the master to clients. */
+  /** Asserts that every Sentinel or voter reports the current master. */
   final void assertMonitorsName(Shard shard) {
     Server master = shard.master();
     for (Server monitor : monitors) {

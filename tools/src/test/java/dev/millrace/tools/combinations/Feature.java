@@ -1,6 +1,6 @@
 package dev.millrace.tools.combinations;
 
-/** What any kind of deployment can have. */
+/** Optional features that apply to every kind of deployment. */
 enum Feature {
   TLS,
   ACL_USERS,

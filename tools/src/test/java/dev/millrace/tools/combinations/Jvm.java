@@ -21,11 +21,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Starts Millrace's programs with little CPU time: one compiler, and AOT caches that are kept until
+ * Starts Millrace programs cheaply, using only the C1 compiler and AOT caches that are reused until
  * the classes change.
  */
 final class Jvm implements Release {
-  /** The programs resolve these to 127.0.0.1. */
+  /** Host names that the started programs resolve to 127.0.0.1. */
   static final List<String> HOST_NAMES =
       IntStream.range(0, 12).mapToObj(i -> "host" + i + ".millrace.test").toList();
 
@@ -77,7 +77,10 @@ final class Jvm implements Release {
     train();
   }
 
-  /** A voter and a node with every feature load most of the classes that any program needs. */
+  /**
+   * The AOT training run. A voter and a node with all features load most of the classes that any
+   * program needs.
+   */
   private void train() throws Exception {
     Plan plan = new Plan(0, Kind.CLUSTER_WITH_VOTERS, EnumSet.allOf(Feature.class), List.of());
     try (Site site = new Site(plan, this, directory)) {
@@ -97,7 +100,10 @@ final class Jvm implements Release {
     }
   }
 
-  /** A program that uses the cache of this role, or writes it at its end if there is none. */
+  /**
+   * Builds a command that uses this role's AOT cache, or creates the cache on exit if it is
+   * missing.
+   */
   ProcessBuilder program(Server.Role role, Class<?> main, List<String> arguments) {
     Path cache = directory.resolve(role == Server.Role.VOTER ? "voter.aot" : "node.aot");
     List<String> command =

@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Every write that was sent, and so what a dataset may be at any time. A write appends its number
- * to a key or deletes the key, so a value shows each write that was lost, repeated or reordered.
+ * Records every write sent, to determine which datasets are valid at any time. Each write appends
+ * its number to a key or deletes the key, so values reveal lost, duplicated and reordered writes.
  *
  * <p>Thread-safe.
  */
@@ -23,18 +23,21 @@ final class Model {
   /** The number of a write that deletes its key. */
   static final int DELETE = -1;
 
-  /** The time of an acknowledgement that did not come. */
+  /** The acknowledgement time of a write that was never acknowledged. */
   static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * A server dates a write by the start of its round, which on a busy machine can precede the
-   * sending. So a write that was sent this soon after a time may count as before it.
+   * A server timestamps a write with the start of its round, which on a busy machine can precede
+   * the send time. A write sent up to this long after a given time may therefore count as earlier.
    */
   static final long ROUND_MILLIS_MAX = 200;
 
   record Write(int number, String node, long sentMillis, long acknowledgedMillis) {}
 
-  /** From {@code failedMillis} on, what the node has acknowledged in that period may be missing. */
+  /**
+   * From {@code failedMillis} on, writes that the node acknowledged between {@code fromMillis} and
+   * {@code toMillis} may be missing.
+   */
   record Loss(String node, long failedMillis, long fromMillis, long toMillis) {
     boolean excuses(Write write, long atMillis) {
       return atMillis >= failedMillis
@@ -55,7 +58,10 @@ final class Model {
     losses.add(loss);
   }
 
-  /** The keys whose value cannot be that of this time, each with its value and its writes. */
+  /**
+   * Describes each key whose value is impossible at the given time, with its value and write
+   * history.
+   */
   synchronized List<String> violations(Map<String, String> dataset, long atMillis) {
     Set<String> keys = new TreeSet<>(writes.keySet());
     keys.addAll(dataset.keySet());

@@ -2,7 +2,7 @@ package dev.millrace.tools.combinations;
 
 import java.util.Set;
 
-/** What an operator does, or what happens to a deployment. {@link Operator} carries it out. */
+/** An operator action or a failure, performed by {@link Operator}. */
 enum Operation {
   RESTART_NODE,
   KILL_NODE,

@@ -7,7 +7,10 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
-/** Carries out operations as the manual describes them, and tells the model what each may lose. */
+/**
+ * Performs operations as the manual describes them, and records in the model which writes each may
+ * lose.
+ */
 final class Operator {
   private final Deployment deployment;
   private final Workload workload;
@@ -37,7 +40,7 @@ final class Operator {
     }
   }
 
-  /** Returns when every process is ready again. */
+  /** Performs the operation and waits until every process is ready again. */
   void perform(Operation operation) throws Exception {
     story.add(operation.toString());
     switch (operation) {
@@ -59,7 +62,7 @@ final class Operator {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** Mostly the master, whose failures are the harder ones. */
+  /** Picks a random node, usually the master, because master failures are the harder case. */
   private Server anyNode(Shard shard) {
     Server master = shard.master();
     boolean wantsMaster = random.nextInt(4) > 0 || shard.nodes().size() == 1;
@@ -75,7 +78,8 @@ final class Operator {
     if (operation == Operation.RESTORE_VOLUME && !node.hasSnapshot()) {
       snapshotVolumes();
     }
-    // What was acknowledged before this instant is then on the replicas and in the backup.
+    // After the waits below, all writes acknowledged before this time are on the replicas and in
+    // the backup.
     long safeMillis = System.currentTimeMillis();
     workload.awaitBackup();
     if (operation == Operation.RESTART_NODE) {
@@ -88,7 +92,7 @@ final class Operator {
     bringUp(operation, shard, node, wasMaster);
     deployment.awaitReady();
     if (wasMaster) {
-      // A new branch begins only with its base.
+      // A new backup branch is restorable only once it has its base.
       workload.awaitBackup();
       story.skipRestores();
       if (mayLoseWrites(operation, shard.master() != node)) {
@@ -139,7 +143,8 @@ final class Operator {
     deployment.awaitReady();
     if (old == shard.master()) {
       failOver(shard);
-      // A backup that was given only the old address learns the new one there.
+      // A backup configured with only the old address discovers the new master through the old
+      // node.
       workload.awaitBackup();
     }
     deployment.removeNode(shard, old);
@@ -183,7 +188,7 @@ final class Operator {
     deployment.replaceMonitor(monitor, atSameAddress);
   }
 
-  /** The servers have {@code tls-auto-reload-interval}. */
+  /** Replaces the certificate and waits for {@code tls-auto-reload-interval} to reload it. */
   private void renewCertificates() throws Exception {
     access.renewCertificate();
     for (Server server : deployment.servers()) {

@@ -12,14 +12,17 @@ import java.util.stream.Stream;
 
 /** The deployment and the operations of one seed. It depends on nothing but the seed. */
 record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operations) {
-  /** The seeds from 1 to this one have every allowed pair between them. */
+  /** Seeds from 1 to this value together cover every allowed pair. */
   static final int COVERING_SEEDS = 30;
 
   private static final int FEATURES = 3;
   private static final int OPERATIONS = 4;
   private static final int CANDIDATES = 60;
 
-  /** Chance alone would need hundreds of seeds for all pairs, so each prefers the missing ones. */
+  /**
+   * Draws a plan that favours uncovered pairs, because purely random plans would need hundreds of
+   * seeds to cover all pairs.
+   */
   static Plan of(long seed) {
     Set<Set<Enum<?>>> covered = new HashSet<>();
     for (int earlier = 1; earlier < seed && earlier <= COVERING_SEEDS; earlier++) {
@@ -56,7 +59,7 @@ record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operati
     return features.contains(feature);
   }
 
-  /** Every two of its kind, features and operations. */
+  /** All pairs among this plan's kind, features and operations. */
   Set<Set<Enum<?>>> pairs() {
     List<Enum<?>> all = new ArrayList<>(List.of(kind));
     all.addAll(features);

@@ -20,10 +20,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node, a Sentinel or a voter: an address, a configuration file, a volume, and at times a
+ * A node, Sentinel or voter, with its address, configuration file, volume and, while running, its
  * process.
  *
- * <p>Owned by: the test's thread; {@link #connect} by any.
+ * <p>Owned by: the test's thread; {@link #connect} may be called from any thread.
  */
 final class Server implements AutoCloseable {
   enum Role {
@@ -104,7 +104,7 @@ final class Server implements AutoCloseable {
     process().close();
   }
 
-  /** Copies the volume of the running server, as of one instant. */
+  /** Takes a crash-consistent copy of the running server's volume. */
   void snapshotVolume() throws IOException, InterruptedException {
     process().pause();
     try {
@@ -123,7 +123,7 @@ final class Server implements AutoCloseable {
     Files.move(directory.resolve("snapshot"), volume());
   }
 
-  /** Its snapshot goes with it. */
+  /** Empties the volume and deletes its snapshot. */
   void loseVolume() throws IOException {
     if (hasSnapshot()) {
       ServerProcess.delete(directory.resolve("snapshot"));

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** One server. It has a replica only while it is being replaced. */
 final class SingleServer extends Deployment {
-  /** So that a crash loses no acknowledged write. */
+  /** Ensures that a crash loses no acknowledged write. */
   private static final String DURABLE = "appendfsync always";
 
   SingleServer(Site site) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** The directory of one seed, and every server that it has had. */
+/** The working directory of one seed, and all servers created for it. */
 final class Site implements AutoCloseable {
   final Plan plan;
   final Jvm jvm;
@@ -35,7 +35,7 @@ final class Site implements AutoCloseable {
     return servers.getLast();
   }
 
-  /** The server at an announced address, which must have the name that it was given. */
+  /** Finds the server by its announced address, which must use its configured host name. */
   Server at(String address) {
     return servers.stream()
         .filter(server -> server.address().equals(address))

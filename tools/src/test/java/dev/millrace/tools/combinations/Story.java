@@ -8,7 +8,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
-/** What has been done in one seed, and the seconds of it that a restore is to be checked for. */
+/** The event log of one seed, and the seconds at which point-in-time restores are verified. */
 final class Story {
   private final List<String> lines = new ArrayList<>();
   private final SortedSet<Long> secondsToRestore = new TreeSet<>();
@@ -18,12 +18,15 @@ final class Story {
     lines.add(Instant.now().truncatedTo(ChronoUnit.MILLIS) + " " + event);
   }
 
-  /** No time is drawn from before now: the manual promises none at which a master was down. */
+  /**
+   * Excludes all earlier times from restore checks, because the manual guarantees no restore to a
+   * time when a master was down.
+   */
   void skipRestores() {
     restorableFromSecond = Instant.now().getEpochSecond() + 1;
   }
 
-  /** Draws one of the seconds since the last draw. */
+  /** Picks a random second since the previous pick for a restore check. */
   void drawSecond(SplittableRandom random) {
     long now = Instant.now().getEpochSecond();
     secondsToRestore.add(
@@ -31,7 +34,7 @@ final class Story {
     skipRestores();
   }
 
-  /** Lets clients write until a second ends, and marks that second. */
+  /** Lets clients write until the end of a second, and selects that second for a restore check. */
   void restoreThisSecond() {
     long second = (System.currentTimeMillis() + 700) / 1000;
     secondsToRestore.add(second);

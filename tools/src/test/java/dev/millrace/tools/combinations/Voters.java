@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The three voters of a deployment, and the procedures that they bring. */
+/** The three voters of a deployment and their operating procedures. */
 final class Voters {
   private static final int COUNT = 3;
   private static final String DIRECTIVE = "consensus-voters";
@@ -73,13 +73,19 @@ final class Voters {
     }
   }
 
-  /** The Raft port reads its password at startup, and refuses voters that have another. */
+  /**
+   * Restarts all voters together, because the Raft port reads its password at startup and rejects
+   * peers with a different one.
+   */
   void changePassword() throws IOException {
     voters.forEach(Server::stop);
     start();
   }
 
-  /** After TRYAGAIN a command may still take effect, and its repetition may then be refused. */
+  /**
+   * Retries on TRYAGAIN. The first attempt may still take effect, so an error on a retry is
+   * tolerated.
+   */
   private static void untilDecided(Server node, Object... command) {
     List<String> replies = new ArrayList<>();
     Waits.until(

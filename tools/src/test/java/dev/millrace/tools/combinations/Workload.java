@@ -15,9 +15,14 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** The writers, the consumer and the backup of a deployment, and the checks of what they have. */
+/**
+ * The writers, change stream consumer and backup of a deployment, and the checks on their results.
+ */
 final class Workload implements AutoCloseable {
-  /** The hash tag of each writer. Every shard has one, and one is the slot of the stream's name. */
+  /**
+   * One hash tag per writer. The tags cover every shard, including the slot of the change stream's
+   * key.
+   */
   static final List<String> TAGS = List.of(Consumer.STREAM, "a", "b", "c");
 
   final Model model = new Model();

@@ -15,10 +15,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that counts its writes into the keys of one slot, and finds its server as clients do.
+ * A client that appends sequence numbers to the keys of one slot, and discovers the master as real
+ * clients do.
  */
 final class Writer implements AutoCloseable {
-  /** Most keys never change, so that a master that returns empty lacks more than half for good. */
+  /**
+   * Most keys are written only once, so a master that restarts empty permanently lacks more than
+   * half of them.
+   */
   static final int KEYS = 24;
 
   private static final int CHANGING_KEYS = 6;

@@ -57,7 +57,7 @@ class CompareCommandTest {
     }
   }
 
-  /** A server without our command answers to it as a stock one does. */
+  /** Disabling the MILLRACE command makes a server behave like a stock server. */
   @Test
   @Timeout(120)
   void shouldCompareWithAStockServerByWhatThatHas() throws Exception {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The cluster's demo itself, small. */
+/** Runs the cluster demo with a small dataset. */
 @Timeout(240)
 @Tag("server")
 @Tag("long")

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** The demo itself, small, with the redis-server of this machine. */
+/** Runs the demo with a small dataset and the locally installed redis-server. */
 @Timeout(150)
 @Tag("server")
 @Tag("long")

@@ -7,14 +7,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Has the demos' servers start as fast as those of other tests. */
+/** Makes the demo servers use the same AOT cache as other test servers. */
 final class KeptServers {
   private KeptServers() {}
 
   /**
-   * Tells the demos, as the launcher does, what their servers are started with.
+   * Passes the servers' JVM options to the demos in a flags file, as the launcher does.
    *
-   * @param directory where the file with it is put
+   * @param directory the directory for the flags file
    */
   static void use(Path directory) throws IOException {
     String options =

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Where the client connects, and how. Every service, the metadata services too, is a mock on
- * loopback.
+ * Tests the S3 client's endpoints, TLS and proxy handling. All services, including the metadata
+ * services, are mocks on loopback.
  */
 @Tag("server")
 @Tag("long")
@@ -80,8 +80,8 @@ class ConnectionsTest {
               + source);
       assertThat(status(List.of(container))).contains("Add --instance-metadata");
     }
-    // Without a region, and with the defaults mode "auto", the SDK's own providers for these two
-    // call it.
+    // With no region and defaults mode "auto", the SDK's own AssumeRole and web identity providers
+    // would call the metadata service.
     config(
         "[default]\ndefaults_mode = auto\nrole_arn = r\nsource_profile = default\naws_access_key_id = a\naws_secret_access_key = b");
     status(List.of());

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which key signs a request. Metadata services are tested only in {@link ConnectionsTest}. */
+/**
+ * Tests which credentials sign a request. Metadata services are tested only in {@link
+ * ConnectionsTest}.
+ */
 class CredentialsTest {
   private final Path home;
   private final FakeS3 s3;
@@ -193,7 +196,7 @@ class CredentialsTest {
         + "\n";
   }
 
-  /** STS's reply, with the action's name as the key's ID. */
+  /** Builds an STS reply whose access key ID is the name of the requested action. */
   static Reply session(Request request, Duration validity) {
     String xml =
         """

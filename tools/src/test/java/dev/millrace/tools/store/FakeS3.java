@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
  * short pages.
  */
 public final class FakeS3 implements AutoCloseable {
-  /** A made-up key. */
+  /** A dummy access key ID. */
   public static final String KEY_ID = "made-up-id";
 
-  /** Its secret. */
+  /** The dummy secret access key. */
   public static final String SECRET = "made-up-secret";
 
   private static final int PAGE_ENTRIES = 20;
@@ -60,7 +60,10 @@ public final class FakeS3 implements AutoCloseable {
   private final List<Request> requests = new CopyOnWriteArrayList<>();
   private volatile Function<Request, @Nullable Reply> script = _ -> null;
 
-  /** What a client has to leave out around an ETag in {@code If-Match}. */
+  /**
+   * The quote added around {@code If-Match} values, to simulate a store that accepts only unquoted
+   * ETags.
+   */
   private volatile String quote = "";
 
   private volatile String storageClass = "STANDARD";
@@ -82,7 +85,7 @@ public final class FakeS3 implements AutoCloseable {
     server.start();
   }
 
-  /** The options with which a tool reaches it, whatever the environment says. */
+  /** The command-line options that point a tool at this server, overriding the environment. */
   public List<String> options() {
     return List.of("--endpoint", url(), "--credentials-file", credentials.toString());
   }
@@ -108,7 +111,7 @@ public final class FakeS3 implements AutoCloseable {
     quote = "\"";
   }
 
-  /** Replaces the replies to the requests for which the script returns one. */
+  /** Overrides the reply whenever the function returns non-null. */
   void script(Function<Request, @Nullable Reply> replies) {
     script = replies;
   }

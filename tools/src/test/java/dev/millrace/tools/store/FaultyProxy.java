@@ -23,21 +23,23 @@ import java.util.regex.Pattern;
 
 /** An HTTP proxy on loopback that injects faults. It leaves the signed headers as they are. */
 public final class FaultyProxy implements AutoCloseable {
-  /** What happens to a request. */
+  /** The fault injected into a request. */
   public enum Fault {
     NONE,
-    /** It gets 503, and does not reach the store. */
+    /** The request gets a 503 and does not reach the store. */
     UNAVAILABLE,
-    /** It takes effect, and the connection is closed instead of a reply. */
+    /** The request takes effect, but the connection closes without a reply. */
     DROP_REPLY,
-    /** It takes effect, and the connection is closed in the middle of the reply. */
+    /** The request takes effect, but the reply is truncated. */
     CUT_REPLY,
-    /** It takes effect, and the reply arrives at ten bytes per second. */
+    /** The request takes effect, but the reply arrives at ten bytes per second. */
     TRICKLE,
-    /** Its body is never read, and there is no reply. */
+    /** The request body is never read, and there is no reply. */
     STALL;
 
-    /** In this percentage of calls, one of the faults that fail a request at once. */
+    /**
+     * Returns a random fail-fast fault with the given probability in percent, and otherwise NONE.
+     */
     public static Fault quickOrNone(SplittableRandom random, int percent) {
       return random.nextInt(100) < percent
           ? List.of(UNAVAILABLE, DROP_REPLY, CUT_REPLY).get(random.nextInt(3))
@@ -61,7 +63,7 @@ public final class FaultyProxy implements AutoCloseable {
     threads.execute(this::accept);
   }
 
-  /** Where clients connect. */
+  /** The proxy's URL. */
   public String url() {
     return "http://127.0.0.1:" + listener.getLocalPort();
   }

@@ -19,12 +19,15 @@ public final class MemoryStore implements ObjectStore {
     DELETE
   }
 
-  /** Runs outside the store's lock, so it may throw, block or use the store. */
+  /**
+   * A callback around store calls. It runs outside the store's lock, so it may throw, block or use
+   * the store.
+   */
   public interface Hook {
     /** Does nothing. */
     Hook NONE = (_, _) -> {};
 
-    /** Is called with the object's name, or the prefix of a listing. */
+    /** Called with the object name, or with the prefix for a listing. */
     void on(Call call, String name) throws StoreException;
   }
 
@@ -60,7 +63,7 @@ public final class MemoryStore implements ObjectStore {
     return new MemoryStore(objects, clock);
   }
 
-  /** A separate store with the objects that this one has now. */
+  /** Returns an independent copy of the current objects. */
   public MemoryStore snapshot() {
     synchronized (objects) {
       return new MemoryStore(new TreeMap<>(objects), clock);

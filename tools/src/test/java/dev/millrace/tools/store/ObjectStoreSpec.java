@@ -21,12 +21,12 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link ObjectStore} does. */
+/** Contract tests for all {@link ObjectStore} implementations. */
 abstract class ObjectStoreSpec {
   /** The store under test, which is empty at the start of each test. */
   abstract ObjectStore store();
 
-  /** More objects than one page of a listing has. */
+  /** An object count that exceeds one listing page. */
   int manyObjects() {
     return 45;
   }

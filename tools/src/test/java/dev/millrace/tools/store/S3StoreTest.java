@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the client sends, and what it makes of each reply. */
+/** Tests the S3 client's requests and its handling of each kind of reply. */
 class S3StoreTest extends ObjectStoreSpec {
   private final MemoryStore memory = new MemoryStore();
   private final FakeS3 s3;

@@ -19,7 +19,7 @@ public final class SeaweedFs {
 
   private SeaweedFs() {}
 
-  /** Its port on loopback. The first call starts it. */
+  /** Returns the loopback port, starting SeaweedFS on the first call. */
   public static synchronized int port() throws IOException {
     if (process == null) {
       Path directory = NetworkNamespace.newDirectory();

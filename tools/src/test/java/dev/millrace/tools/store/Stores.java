@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.function.Executable;
 import picocli.CommandLine;
 
-/** Opens stores as the tools do, in an environment that the test makes up. */
+/** Opens stores as the tools do, with environment variables supplied by the test. */
 final class Stores {
   static final Map<String, String> KEYS =
       Map.of("AWS_ACCESS_KEY_ID", FakeS3.KEY_ID, "AWS_SECRET_ACCESS_KEY", FakeS3.SECRET);
@@ -18,7 +18,8 @@ final class Stores {
   private Stores() {}
 
   /**
-   * The environment gets an endpoint for every service, and no home directory unless it has one.
+   * Opens a store with {@code endpoint} as the default for all AWS services. HOME defaults to a
+   * nonexistent directory.
    */
   static ObjectStore open(
       String address, String endpoint, Map<String, String> environment, String... options)
@@ -30,7 +31,10 @@ final class Stores {
         .open(BucketAddress.parse(address).orElseThrow(), complete);
   }
 
-  /** The message of a call that must fail in this way: one line, without a secret. */
+  /**
+   * Asserts that the call fails with the given kind and a one-line message without secrets, and
+   * returns the message.
+   */
   static String failure(StoreException.Kind kind, Executable call) {
     StoreException failure = assertThrows(StoreException.class, call);
     assertThat(failure).hasNoCause().message().hasLineCount(1).doesNotContain(FakeS3.SECRET);

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Bloom filters: what they answer, how often they err, and that they survive being carried. */
+/** Tests Bloom filter replies, false-positive rates and serialization. */
 class BloomCommandsTest {
   private static final String WRONG_TYPE =
       "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n";
@@ -95,7 +95,7 @@ class BloomCommandsTest {
   @Test
   void shouldCarryAFilterInPiecesAndInADump() {
     fill("f", 5_000);
-    // In pieces.
+    // In chunks, with BF.SCANDUMP and BF.LOADCHUNK.
     String iterator = "0";
     while (true) {
       String reply = runner.wire("BF.SCANDUMP", "f", iterator);
@@ -106,7 +106,7 @@ class BloomCommandsTest {
       byte[] data = bulk(reply.substring(reply.indexOf('$')));
       assertThat(runner.wire("BF.LOADCHUNK", "pieces", iterator, data)).isEqualTo("+OK\r\n");
     }
-    // In one.
+    // As a whole, with DUMP and RESTORE or with COPY.
     byte[] dump = bulk(runner.wire("DUMP", "f"));
     assertThat(runner.wire("RESTORE", "whole", "0", dump)).isEqualTo("+OK\r\n");
     assertThat(runner.wire("COPY", "f", "copy")).isEqualTo(":1\r\n");

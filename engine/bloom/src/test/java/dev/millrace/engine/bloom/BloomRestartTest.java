@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A Bloom filter is still there after a restart, from the log and from a base. */
+/** Tests that a Bloom filter survives a restart, both from AOF commands and from a base. */
 @Timeout(60)
 @Tag("server")
 class BloomRestartTest {

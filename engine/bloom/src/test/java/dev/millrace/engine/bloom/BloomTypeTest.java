@@ -23,7 +23,7 @@ class BloomTypeTest {
     }
   }
 
-  /** The last filter has many pages, and is also overwritten across their borders. */
+  /** The last filter spans many pages, and some writes cross page boundaries. */
   private static List<Object> write(SplittableRandom random) {
     String large = ModuleTypeModel.KEYS.getLast();
     String small = ModuleTypeModel.KEYS.get(random.nextInt(2));

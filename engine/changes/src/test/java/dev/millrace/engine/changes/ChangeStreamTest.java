@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What clients see of the changes. */
+/** Tests the change stream from a client's point of view. */
 @Timeout(60)
 @Tag("server")
 class ChangeStreamTest {
@@ -163,7 +163,7 @@ class ChangeStreamTest {
       await().until(() -> client.text("INFO", "replication").contains("link_status:up"));
       master.client().text("SET", "b", 2);
       await().until(() -> client.text("XREVRANGE", KEY, "+", "-", "COUNT", 1).contains("b"));
-      // A segment ends here, and the master says nothing of the database in the next.
+      // Start a new segment, in which the master sends no SELECT.
       client.text("BGREWRITEAOF");
       await().until(() -> client.text("INFO", "persistence").contains("rewrite_in_progress:0"));
       master.client().text("SET", "c", 3);
@@ -195,7 +195,10 @@ class ChangeStreamTest {
     assertThat(client.text("XREAD", "STREAMS", KEY, 0)).contains("arg1, a, arg2, 3");
   }
 
-  /** Entries as ours has them are put into a stream there, and the same is said to both. */
+  /**
+   * Copies the change entries into a Redis Stream, then sends the same random commands to both
+   * servers.
+   */
   @Test
   @Tag("long")
   void shouldAnswerWhateverIsAskedAsAStreamOfRedisDoes() {
@@ -299,7 +302,7 @@ class ChangeStreamTest {
             mortal.restart();
             client = mortal.client();
           };
-      // What was acknowledged within the last second may come again.
+      // Entries acknowledged in the last second may be redelivered.
       assertThat(readThroughThreeLives(nextLife)).hasSizeGreaterThanOrEqualTo(150);
     }
   }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Readers and groups when the master changes. */
+/** Tests change stream readers and consumer groups across a failover. */
 @Timeout(90)
 @Tag("server")
 class ChangesThroughFailoverTest {

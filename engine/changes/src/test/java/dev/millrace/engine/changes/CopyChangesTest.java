@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The example in docs/examples, while both sides are killed. */
+/** Runs the consumer example from docs/examples while killing both the consumer and the server. */
 @Timeout(120)
 @Tag("server")
 @Tag("long")
@@ -37,7 +37,10 @@ class CopyChangesTest {
         .start();
   }
 
-  /** What the other system has: how many changes, and the sum of what was written. */
+  /**
+   * Queries the SQLite copy for the number of changes, the sum of their values, and whether they
+   * are in order.
+   */
   private String copied() throws IOException, InterruptedException {
     File output = directory.resolve("copied").toFile();
     String query =

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a consumer group was told survives a kill right after the reply. */
+/** Tests that consumer group state survives a kill immediately after the reply. */
 @Timeout(120)
 @Tag("server")
 class GroupsAfterCrashTest {
@@ -25,7 +25,7 @@ class GroupsAfterCrashTest {
       RespClient client = server.client();
       client.text("XGROUP", "CREATE", KEY, "g", 0);
       client.text("EVAL", "for i = 1, ARGV[1] do redis.call('SET', 'k', i) end", 0, CHANGES);
-      // More than are journaled at their delivery.
+      // Read more entries than are journaled at delivery time.
       List<String> ids = read(client, CHANGES - 10);
       List<Object> most = new ArrayList<>(List.of("XACK", KEY, "g"));
       most.addAll(ids.subList(3, ids.size()));
@@ -57,7 +57,7 @@ class GroupsAfterCrashTest {
     }
   }
 
-  /** XPENDING, which must be as before the kill. */
+  /** Kills and restarts the server, asserts that XPENDING is unchanged, and returns it. */
   private static String afterKill(LiveServer server) {
     String before = server.client().text("XPENDING", KEY, "g");
     server.kill();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a start finds in the journal of the consumer groups. */
+/** Tests recovery from the consumer group journal. */
 class GroupsJournalTest {
   private static final byte[] SAVED = Words.bytes("saved");
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a reader gets around commands that exceed the size of a reply, and after pruning. */
+/** Tests reads around changes that exceed the reply size limit, and reads after pruning. */
 @Timeout(90)
 @Tag("server")
 @Tag("long")

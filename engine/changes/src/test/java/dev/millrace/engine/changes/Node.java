@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** A server with a change stream, and the steps that tests take on it. */
+/** A server with a change stream, and helper methods for tests. */
 final class Node implements AutoCloseable {
   static final String KEY = "changes";
 

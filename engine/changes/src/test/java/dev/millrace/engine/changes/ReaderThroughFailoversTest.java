@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A reader that does what the errors say ends with a copy that equals the master. */
+/**
+ * A reader that follows the resume instructions in error replies ends up with an exact copy of the
+ * master.
+ */
 @Timeout(180)
 @Tag("server")
 @Tag("long")
@@ -60,7 +63,7 @@ class ReaderThroughFailoversTest {
     assertThat(divergences).as("seed %d", seed).isPositive();
   }
 
-  /** Appends are not idempotent, so a change that is skipped or repeated shows. */
+  /** Uses RPUSH, which is not idempotent, so that a skipped or duplicated change is detected. */
   private void write(Node to) {
     for (int left = 1 + random.nextInt(20); left > 0; left--) {
       String key = "k" + random.nextInt(KEYS);

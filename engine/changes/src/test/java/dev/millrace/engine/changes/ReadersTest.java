@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Snapshots, positions and permissions on one server. */
+/** Tests change stream snapshots, reader positions and permissions on a single server. */
 @Timeout(90)
 @Tag("server")
 class ReadersTest {
@@ -107,7 +107,10 @@ class ReadersTest {
     assertThat(node.wire("XREAD", "STREAMS", KEY, end)).startsWith("-ERR");
   }
 
-  /** Returns the snapshot of a dataset that a stock server has saved, without a replication ID. */
+  /**
+   * Restarts from an RDB that a stock server saved without a replication ID, and returns the
+   * snapshot entries.
+   */
   private List<Change> restartFromRdbFile() {
     node.server.stop();
     ServerProcess.delete(node.server.logDirectory());
@@ -292,7 +295,7 @@ class ReadersTest {
     assertThat(niceOf("changes")).isNotEmpty().isEqualTo(niceOf("executor"));
   }
 
-  /** The nice values of this process's threads that have the name; see proc_pid_stat(5). */
+  /** The nice values of this process's threads with the given name; see proc_pid_stat(5). */
   private static Set<String> niceOf(String name) throws IOException {
     Set<String> values = new HashSet<>();
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {

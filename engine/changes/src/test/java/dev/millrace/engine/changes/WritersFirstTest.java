@@ -11,7 +11,7 @@ class WritersFirstTest {
   private double load = 1;
   private final WritersFirst writersFirst = new WritersFirst(() -> load, 2, 0);
 
-  /** After a millisecond of reading, a second after the last look. */
+  /** Returns the pause after 1 ms of reading, one second after the previous load sample. */
   private long pause(int second, long offset, long behind) {
     return writersFirst.pauseNanos(1_000_000, second * SECOND, offset, behind, KEPT);
   }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a node says its host is called. */
+/** Tests {@code cluster-announce-hostname}. */
 @Timeout(60)
 @Tag("server")
 class HostNameTest {

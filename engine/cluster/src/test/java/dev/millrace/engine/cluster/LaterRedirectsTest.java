@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What Redis 7.4 changed in the redirection of scripts and transactions. */
+/** Tests the Redis 7.4 changes to cluster redirection in scripts and transactions. */
 @Timeout(120)
 @Tag("server")
 class LaterRedirectsTest {

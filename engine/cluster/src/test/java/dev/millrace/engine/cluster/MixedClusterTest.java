@@ -38,8 +38,8 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Three masters with a replica each, stock servers and ours mixed, made a cluster by {@code
- * redis-cli}, while clients that know nothing of that write.
+ * Tests a mixed cluster of Millrace and stock Redis nodes under writes from unmodified client
+ * libraries. {@code redis-cli} creates it with three masters and one replica each.
  */
 @Timeout(300)
 @Tag("server")
@@ -81,7 +81,7 @@ class MixedClusterTest {
     return Program.run(Path.of("/"), command.toArray(String[]::new)).outputOfSuccess();
   }
 
-  /** Whoever loads a dataset answers with an error, and is asked again. */
+  /** Waits until all nodes report a healthy cluster, retrying on LOADING errors. */
   private void awaitOk() {
     await()
         .atMost(PATIENCE)
@@ -121,7 +121,7 @@ class MixedClusterTest {
     }
   }
 
-  /** Waits until each client has written so much more. */
+  /** Waits until each client has completed another {@code WRITES} writes. */
   private void awaitWrites() {
     Map<String, Long> before =
         written.entrySet().stream()

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A change by CLUSTER is acknowledged only once it is in nodes.conf. */
+/** A CLUSTER command is acknowledged only after its change is saved to nodes.conf. */
 @Timeout(60)
 @Tag("server")
 class SavedChangesTest {

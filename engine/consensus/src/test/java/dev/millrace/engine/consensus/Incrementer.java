@@ -8,10 +8,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that counts up, and asks again for what was not answered, be it done or not, at whatever
- * node leads.
+ * A client that increments a counter with {@code MILLRACE ONCE}, retrying unacknowledged commands
+ * on each node until it finds the leader.
  *
- * <p>Owned by: its own thread; {@link #repeated} is for others once that has ended.
+ * <p>Owned by: its own thread; other threads may call {@link #repeated} after it has finished.
  */
 final class Incrementer implements Runnable {
   private static final int PAUSE_MILLIS = 20;
@@ -27,7 +27,7 @@ final class Incrementer implements Runnable {
     this.increments = increments;
   }
 
-  /** How often it had to ask again. */
+  /** The number of retries. */
   int repeated() {
     return repeated;
   }
@@ -54,7 +54,7 @@ final class Incrementer implements Runnable {
           return RespClient.render(answer);
         }
       } catch (IOException | UncheckedIOException e) {
-        // Nobody knows whether it was done.
+        // The outcome is unknown, so retry.
       }
       repeated++;
       disconnect();

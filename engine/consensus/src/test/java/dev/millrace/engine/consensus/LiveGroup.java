@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some nodes and a voter. Others reach each node, and it the voter, by links that can be cut, while
- * its clients still reach it.
+ * A group of data nodes and one voter. Node-to-node and node-to-voter traffic passes through
+ * proxies, so a node can be partitioned while clients still reach it.
  */
 final class LiveGroup implements AutoCloseable {
   private static final long UNLIMITED = 1L << 40;
@@ -69,7 +69,7 @@ final class LiveGroup implements AutoCloseable {
     return nodes.get(number);
   }
 
-  /** Starts a node again that was killed. */
+  /** Restarts a killed node. */
   void restart(int number) {
     nodes
         .get(number)
@@ -80,7 +80,7 @@ final class LiveGroup implements AutoCloseable {
             Integer.toString(toNodes.get(number).port()));
   }
 
-  /** What a node says of the group; null when it does not answer. */
+  /** The fields of a node's MILLRACE CONSENSUS reply; null if it does not respond. */
   @Nullable Map<String, String> state(int number) {
     LiveServer node = nodes.get(number);
     if (!node.isAlive()) {
@@ -109,7 +109,7 @@ final class LiveGroup implements AutoCloseable {
     }
   }
 
-  /** A client that waits for no answer longer than a second and a half. */
+  /** Opens a client with a 1.5-second timeout. */
   static RespClient impatient(int port) throws IOException {
     Socket socket = new Socket();
     try {
@@ -124,7 +124,7 @@ final class LiveGroup implements AutoCloseable {
     }
   }
 
-  /** The node that leads, with so many others that have all clients were told. */
+  /** Waits for a leader with at least {@code copies} in-sync replicas, and returns its index. */
   int awaitLeader(int copies) {
     int[] found = {-1};
     await()
@@ -144,7 +144,7 @@ final class LiveGroup implements AutoCloseable {
     return found[0];
   }
 
-  /** No other node reaches this one any more, nor does it reach the voter; its clients do. */
+  /** Partitions a node from the other nodes and the voter, but not from its clients. */
   void cutOff(int number) {
     for (List<SlowLink> links : List.of(toNodes, toVoter)) {
       links.get(number).fallSilentFor(SOURCE_OF_NODES);
@@ -158,7 +158,7 @@ final class LiveGroup implements AutoCloseable {
     }
   }
 
-  /** What the nodes have printed. */
+  /** The server logs of all nodes. */
   String logs() {
     return nodes.stream().map(LiveServer::log).collect(Collectors.joining("\n----\n"));
   }

@@ -24,14 +24,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Real nodes, while leaders are killed, paused, cut off and lose their disks. */
+/** Tests real nodes while leaders are killed, paused or partitioned, or lose their disks. */
 @Timeout(value = 180, unit = TimeUnit.MINUTES)
 @Tag("server")
 class LiveGroupTest {
-  /** How often something fails; for more {@code -Dconsensus.rounds=…}. */
+  /** The number of failures to inject. Override with {@code -Dconsensus.rounds=…}. */
   private static final int ROUNDS = Integer.getInteger("consensus.rounds", 4);
 
-  /** How far it counts; for more {@code -Dconsensus.increments=…}. */
+  /** The total number of increments. Override with {@code -Dconsensus.increments=…}. */
   private static final int INCREMENTS = Integer.getInteger("consensus.increments", 4_000);
 
   private static final int MILLIS_BETWEEN_KILLS = Integer.getInteger("consensus.pause", 300);
@@ -66,7 +66,7 @@ class LiveGroupTest {
     }
   }
 
-  /** One thing after the other, and by chance how long it lasts. */
+  /** Injects the next kind of leader failure, in rotation, for a random duration. */
   private static String fail(LiveGroup group, SplittableRandom random, int round)
       throws IOException, InterruptedException {
     int leader = group.awaitLeader(1);
@@ -124,14 +124,17 @@ class LiveGroupTest {
             .isTrue());
   }
 
-  /** The next round begins with no values, as its judge does. */
+  /** Flushes all keys, because the linearizability checker assumes that each round starts empty. */
   private static void forget(LiveGroup group) {
     int copies = group.size() - 1;
     int leader = group.awaitLeader(copies);
     assertThat(group.node(leader).connect().text("FLUSHALL")).isEqualTo("OK");
   }
 
-  /** It is sent nothing that the next leader may not have, and so goes on by an ordinary PSYNC. */
+  /**
+   * A stock replica receives only committed writes, so it can continue with a partial resync after
+   * a failover.
+   */
   @Test
   void shouldBeFollowedByAStockReplicaFromOneLeaderToTheNext() throws Exception {
     try (LiveGroup group = new LiveGroup(2);

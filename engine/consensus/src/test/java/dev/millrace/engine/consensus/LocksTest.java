@@ -16,7 +16,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisSentinelClient;
 import redis.clients.jedis.params.SetParams;
 
-/** What clients have taken a lock for stays theirs when the server that gave it dies. */
+/** Tests that distributed locks survive the failure of the leader that granted them. */
 @Timeout(120)
 @Tag("server")
 @Tag("long")
@@ -35,7 +35,7 @@ class LocksTest {
     return Redisson.create(config);
   }
 
-  /** By clients that know Sentinels and nothing of voters. */
+  /** Uses ordinary Sentinel clients, which treat the voter as a Sentinel. */
   @Test
   void shouldHoldThroughAFailover() throws Exception {
     try (LiveGroup group = new LiveGroup(2)) {
@@ -70,7 +70,7 @@ class LocksTest {
     }
   }
 
-  /** A client learns of the new leader in its own time. */
+  /** Retries the request until the client has discovered the new leader. */
   private static String afterFailover(java.util.function.Supplier<String> question)
       throws InterruptedException {
     RuntimeException last = new IllegalStateException("never asked");

@@ -13,9 +13,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that writes and reads a few keys at whatever node answers, and notes what it was told.
+ * A client that reads and writes a few keys on any responsive node, and records the history of its
+ * operations.
  *
- * <p>Owned by: its own thread; what it has noted is for others once that has ended.
+ * <p>Owned by: its own thread; other threads may read the history after it has finished.
  */
 final class Questioner implements Runnable {
   private static final int KEYS = 2;

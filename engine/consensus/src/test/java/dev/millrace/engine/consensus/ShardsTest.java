@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Each shard of a cluster is a group, and the cluster's masters are whom the voters name. */
+/** Tests a cluster in which each shard is a consensus group, and the voters elect the masters. */
 @Timeout(180)
 @Tag("server")
 class ShardsTest {

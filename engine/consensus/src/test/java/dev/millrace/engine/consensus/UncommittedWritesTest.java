@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What leaves a node while a write cannot be committed, and afterwards. */
+/** Tests that a write reaches subscribers and external replicas only after it is committed. */
 @Timeout(300)
 @Tag("server")
 @Tag("long")

@@ -8,14 +8,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A voter as a process of its own, which can be killed and started again on its directory. */
+/** A voter in a child process, which can be killed and restarted on the same directory. */
 final class VoterProcess implements AutoCloseable {
   private final int port;
   private final Path directory = ServerProcess.newDirectory("voter-");
   private final String voters;
   private ServerProcess process;
 
-  /** Starts one that knows these voters, itself among them or not. */
+  /** Starts a voter with the given voter list, which need not include itself. */
   VoterProcess(int port, String voters) throws IOException, InterruptedException {
     this.port = port;
     this.voters = voters;
@@ -52,7 +52,7 @@ final class VoterProcess implements AutoCloseable {
     process.close();
   }
 
-  /** Stops it cleanly, which makes it write a snapshot. */
+  /** Stops the voter cleanly, which writes a Raft snapshot. */
   void stop() {
     process.process().destroy();
     boolean _ = process.awaitEnd();
@@ -62,7 +62,7 @@ final class VoterProcess implements AutoCloseable {
     return directory;
   }
 
-  /** Kills it and deletes its Raft state. */
+  /** Kills the voter and deletes its Raft state. */
   void loseDisk() {
     kill();
     ServerProcess.delete(directory.resolve("votes"));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Voters among each other. */
+/** Tests the Raft group of voters: quorum, membership changes and recovery. */
 @Timeout(300)
 @Tag("server")
 @Tag("long")
@@ -56,7 +56,7 @@ class VotersTest {
     }
   }
 
-  /** For what may be answered with TRYAGAIN at first, or has yet to reach a voter. */
+  /** Retries an assertion that may first see TRYAGAIN or a lagging voter. */
   private static void soon(ThrowingRunnable assertion) {
     await().atMost(Duration.ofSeconds(60)).untilAsserted(assertion);
   }
@@ -211,7 +211,8 @@ class VotersTest {
       }
       soon(() -> assertThat(lead(voters.get(0), 1, "a")).startsWith("[granted"));
       assertThat(lead(voters.get(1), 1, "b")).startsWith("[refused, id, 1");
-      // One that knows nothing yet may have lost its disk, and does not count for a majority.
+      // Wait for all voters: a voter without state may have lost its disk, so it does not count
+      // towards a quorum.
       await()
           .atMost(Duration.ofSeconds(60))
           .until(() -> voters.stream().allMatch(each -> known(each).startsWith("[granted, id, 1")));
@@ -226,7 +227,7 @@ class VotersTest {
             .isEqualTo("[message, +switch-master, g 10.0.0.1 6379 10.0.0.2 6380]");
       }
 
-      // Whoever of them led the vote, two are enough.
+      // Any two voters form a quorum, whichever was the Raft leader.
       for (VoterProcess lost : List.copyOf(voters)) {
         lost.kill();
         VoterProcess other = voters.get((voters.indexOf(lost) + 1) % voters.size());
@@ -241,9 +242,10 @@ class VotersTest {
       voters.get(1).kill();
       voters.get(2).kill();
       soon(() -> assertThat(lead(voters.get(0), 3, "a")).contains(NO_MAJORITY));
-      // Its own list proves nothing, even where that is as asked for.
+      // A quorum is required even if the local voter list already matches the request.
       soon(() -> assertThat(change(voters.get(0), "REMOVE", fourth)).contains(NO_MAJORITY));
-      // This gets as far as telling the new one of the others, and must not bar the next try.
+      // This attempt fails after sending the voter list to the new voter, which must not block a
+      // retry.
       soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).contains(NO_MAJORITY));
       voters.get(1).restart();
       voters.get(2).restart();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The stated limits, and what a document costs. */
+/** Tests the documented JSON limits and the memory usage of a document. */
 class JsonLimitsTest {
   private final JsonRunner json = new JsonRunner();
 

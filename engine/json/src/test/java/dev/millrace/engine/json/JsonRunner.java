@@ -9,11 +9,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/** Runs JSON commands without a server, and gives replies in a form that is short to write down. */
+/** Runs JSON commands without a server, and formats the replies compactly. */
 final class JsonRunner implements AutoCloseable {
   final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart());
 
-  /** A bulk string as its text; anything else as on the wire, with spaces and without lengths. */
+  /**
+   * Runs a command. Returns a bulk reply as text, and any other reply as space-separated RESP
+   * without bulk lengths.
+   */
   String run(Object... arguments) {
     Object[] encoded =
         Arrays.stream(arguments)
@@ -27,7 +30,9 @@ final class JsonRunner implements AutoCloseable {
         : wire.replaceAll("\\$\\d+\r\n", "").replace("$-1", "nil").replace("\r\n", " ").strip();
   }
 
-  /** Plays lines of the form {@code command -> reply}, in which arguments have no spaces. */
+  /**
+   * Runs and checks lines of the form {@code command -> reply}. Arguments must not contain spaces.
+   */
   void play(String transcript) {
     for (String line : transcript.strip().split("\n")) {
       String[] sides = line.split(" -> ", 2);
@@ -35,18 +40,21 @@ final class JsonRunner implements AutoCloseable {
     }
   }
 
-  /** From now on the commands are those of a master with this module. */
+  /** Treats later commands as coming from a master with the given JSON dialect. */
   JsonRunner following(JsonDialect dialect) {
     runner.client().masterOrInternal(true);
     runner.keyspace().jsonDialect(dialect);
     return this;
   }
 
-  /** Applies what a master has propagated since the last call, and returns its size in bytes. */
+  /**
+   * Applies the commands that the master has propagated since the last call, and returns their size
+   * in bytes.
+   */
   long applyStreamOf(JsonRunner master) {
     long bytes = 0;
     for (List<String> effect : master.runner.takeStreamArguments()) {
-      // The first word is the database.
+      // The first element is the database number.
       Object[] words =
           effect.stream().skip(1).map(each -> each.getBytes(StandardCharsets.ISO_8859_1)).toArray();
       assertThat(runner.wire(words)).doesNotContain("-ERR");

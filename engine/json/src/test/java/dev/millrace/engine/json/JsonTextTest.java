@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the parser accepts, and the canonical form that it stores. */
+/** Tests JSON parsing and the canonical form that is stored. */
 class JsonTextTest {
   private final JsonRunner json = new JsonRunner();
 

@@ -19,7 +19,7 @@ final class ModelJson {
 
   private static final List<String> NAMES = List.of("a", "b", "c", "d e", "ü\"");
 
-  /** A value and the place where it is. */
+  /** The location of a value: its parent container and its key or index. */
   record Place(Object parent, Object key) {
     Object get() {
       return parent instanceof Map<?, ?>
@@ -36,7 +36,7 @@ final class ModelJson {
     }
   }
 
-  /** A path, and the places that it matches. */
+  /** A path and the locations that it matches. */
   record Query(String path, List<Place> places) {}
 
   private final SplittableRandom random;
@@ -51,7 +51,7 @@ final class ModelJson {
     return (Map<Object, Object>) value;
   }
 
-  @SuppressWarnings("unchecked") // as above
+  @SuppressWarnings("unchecked") // every list of the model has this type
   static List<Object> list(Object value) {
     return (List<Object>) value;
   }
@@ -84,7 +84,7 @@ final class ModelJson {
         : value;
   }
 
-  /** Some values span several pieces. */
+  /** Generates a random value, sometimes large enough to span several storage pieces. */
   private Object value(int depth) {
     int width = depth == 0 && random.nextInt(6) == 0 ? 400 : 5;
     switch (random.nextInt(depth > 2 ? 4 : 8)) {
@@ -132,7 +132,10 @@ final class ModelJson {
     return children;
   }
 
-  /** A path to an existing value; then possibly a wildcard, a slice, a filter or a descent. */
+  /**
+   * Generates a path to an existing value, optionally followed by a wildcard, slice, filter or
+   * recursive descent.
+   */
   Query query() {
     StringBuilder path = new StringBuilder("$");
     Place place = new Place(holder, 0);
@@ -171,7 +174,7 @@ final class ModelJson {
     return found;
   }
 
-  /** Changes the model, and returns the command that does the same. */
+  /** Applies a random write to the model and returns the equivalent command. */
   List<Object> write(String key) {
     if (children(root()).size() < 2 || text(root()).length() > 200_000) {
       Map<Object, Object> root = new LinkedHashMap<>();

@@ -10,9 +10,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where Lua's library is loaded from. */
+/** Tests loading the native Lua library from memory and from directories. */
 class LuaBinaryTest {
-  /** Where an ELF file says which processor it is for. */
+  /** The offset of {@code e_machine} in the ELF header. */
   private static final int MACHINE = 18;
 
   @TempDir Path folder;

@@ -8,9 +8,12 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What stands between scripts and the faults of Lua 5.1 that are known. */
+/** Tests the mitigations for known Lua 5.1 bugs. */
 class LuaStateTest {
-  /** A hundred objects that nobody needs, and a collector that ends as soon as it begins. */
+  /**
+   * Creates 100 unreachable objects that count their finalization, and makes each GC cycle finish
+   * in one step.
+   */
   private static final String GARBAGE =
       "_G[1] = 0 collectgarbage('setstepmul', 1000000) collectgarbage()"
           + " for i = 1, 100 do getmetatable(newproxy(true)).__gc ="
@@ -29,7 +32,7 @@ class LuaStateTest {
     return state.load(state.main(), source.getBytes(StandardCharsets.ISO_8859_1), "@test\0name");
   }
 
-  /** Runs code in a state without a sandbox; its result, or the error, as text. */
+  /** Runs code without a sandbox, and returns the result or error as text. */
   private static String run(LuaState state, String source) {
     long lua = state.main();
     if (load(state, source) && !state.call(0, 1, false)) {
@@ -40,7 +43,7 @@ class LuaStateTest {
     return text;
   }
 
-  /** How many objects were collected, as {@link #GARBAGE} counts them; makes no garbage itself. */
+  /** Returns how many {@link #GARBAGE} objects were collected, without allocating in Lua. */
   private static int collected(LuaState state) {
     LuaApi.rawGetAt(state.main(), LuaApi.GLOBALS, 1);
     int count = (int) LuaApi.toNumber(state.main(), -1);
@@ -57,7 +60,7 @@ class LuaStateTest {
       }
       assertThat(run(state, GARBAGE)).isEqualTo("100");
       assertThat(collected(state)).isZero();
-      // The names alone take several times what is there, which begins a collection.
+      // The identifiers alone grow the Lua heap severalfold, which would normally trigger a GC.
       assertThat(load(state, source.toString())).isTrue();
       assertThat(collected(state)).isZero();
       assertThat(run(state, "return 'the first string afterwards'")).isNotEmpty();
@@ -95,7 +98,7 @@ class LuaStateTest {
       long before = state.usedBytes();
       run(state, "for i = 1, 100 do kept[i] = coroutine.create(function() end) end");
       assertThat(state.usedBytes() - before).isGreaterThan(100L * LuaMemory.STACK_MARGIN_BYTES);
-      // Their stacks grow and move, and are given back.
+      // Make the coroutine stacks grow and be reallocated, then free them.
       run(
           state,
           "for i = 1, 100 do kept[i] = coroutine.create(function(...) return select('#', ...) end)"

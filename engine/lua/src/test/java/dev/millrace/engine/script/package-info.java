@@ -1,3 +1,6 @@
-/** Tests of Lua by itself: its library, a state, the sandbox. */
+/**
+ * Tests of the Lua binding without a server: the native library, the interpreter state and the
+ * sandbox.
+ */
 @org.jspecify.annotations.NullMarked
 package dev.millrace.engine.script;

@@ -39,8 +39,8 @@ import redis.clients.jedis.Response;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Two stock Sentinels and one of ours watch a Millrace master with a replica of each kind, while
- * clients that know nothing of all this write.
+ * Two stock Sentinels and one Millrace Sentinel monitor a Millrace master with a stock and a
+ * Millrace replica, under writes from unmodified client libraries.
  */
 @Timeout(240)
 @Tag("server")
@@ -51,7 +51,7 @@ class FailoverWithClientsTest {
 
   @TempDir private Path directory;
 
-  /** Keys that a replica has confirmed. */
+  /** The keys whose replication was confirmed by WAIT. */
   private final Set<String> confirmed = ConcurrentHashMap.newKeySet();
 
   private final List<Thread> writers = new ArrayList<>();
@@ -128,7 +128,7 @@ class FailoverWithClientsTest {
     master.restart();
     await()
         .atMost(PATIENCE)
-        // Sentinels close the connections of a server that is told to follow.
+        // Sentinels kill a server's client connections when they make it a replica.
         .ignoreExceptions()
         .untilAsserted(() -> {
           try (RespClient client = RespClient.connect(master.port())) {
@@ -149,7 +149,7 @@ class FailoverWithClientsTest {
         : -1;
   }
 
-  /** Waits until each client has had so many more writes confirmed. */
+  /** Waits until each client has another {@code WRITES} confirmed writes. */
   private void awaitWrites() {
     Set<String> known = Set.copyOf(confirmed);
     await()
@@ -186,7 +186,7 @@ class FailoverWithClientsTest {
             confirmed.add("jedis:" + i);
           }
         } catch (JedisException e) {
-          // Its write may be there or not; it goes on with the next.
+          // The outcome of this write is unknown; continue with the next key.
           pause();
         }
       }

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A Sentinel as a process of its own, ours or a stock one, on a free port of this machine. */
+/** A Millrace or stock Sentinel in a child process, on a free local port. */
 public final class SentinelProcess implements AutoCloseable {
   private final Path directory = ServerProcess.newDirectory("stock-sentinel-");
   private final Path file = directory.resolve("sentinel.conf");
@@ -32,22 +32,22 @@ public final class SentinelProcess implements AutoCloseable {
     client.call("HELLO", "3");
   }
 
-  /** A redis-server that is configured by these {@code sentinel} directives. */
+  /** Starts a stock Sentinel with these {@code sentinel} directives. */
   public static SentinelProcess stock(List<String> directives) {
     return stock(directives, "");
   }
 
-  /** The same of ours. */
+  /** Starts a Millrace Sentinel with these {@code sentinel} directives. */
   public static SentinelProcess ours(List<String> directives) {
     return ours(directives, "");
   }
 
-  /** A redis-server that has these lines in its file, too. */
+  /** Starts a stock Sentinel with additional configuration lines. */
   static SentinelProcess stock(List<String> directives, String others) {
     return start(List.of(Program.require("redis-server").toString()), directives, others);
   }
 
-  /** The same of ours. */
+  /** Starts a Millrace Sentinel with additional configuration lines. */
   static SentinelProcess ours(List<String> directives, String others) {
     return start(LiveServer.program(), directives, others);
   }
@@ -64,7 +64,6 @@ public final class SentinelProcess implements AutoCloseable {
     }
   }
 
-  /** A connection to it. */
   public RespClient client() {
     return client;
   }
@@ -77,7 +76,10 @@ public final class SentinelProcess implements AutoCloseable {
     return process.lastLines();
   }
 
-  /** The {@code sentinel} directives as it has written them, but for quotes. */
+  /**
+   * Flushes the configuration file and returns its {@code sentinel} directives, with quotes
+   * removed.
+   */
   public List<String> directives() throws IOException {
     client.call("SENTINEL", "FLUSHCONFIG");
     return Files.readAllLines(file).stream()

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The server around a Sentinel, beside a stock one that watches the same. */
+/** Compares a server in Sentinel mode with a stock Sentinel that has the same configuration. */
 @Timeout(120)
 @Tag("server")
 class SentinelServerTest {

@@ -45,7 +45,7 @@ class SentinelTlsTest {
     }
   }
 
-  /** The lines of a Sentinel that others reach by TLS. */
+  /** The configuration lines that enable TLS on a Sentinel. */
   private static String tls(Certificates certificates) throws Exception {
     String[] arguments = certificates.serving(ServerProcess.freePort(), "--tls-replication", "yes");
     StringBuilder lines = new StringBuilder();

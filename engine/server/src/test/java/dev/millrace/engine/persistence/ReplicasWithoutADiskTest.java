@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cache whose folder takes no files, or no more: its clients and replicas need none. */
+/** A cache serves clients and replicas even if its directory is, or becomes, unwritable. */
 @Timeout(60)
 @Tag("server")
 class ReplicasWithoutADiskTest {
-  // Nobody can create a file there, whoever runs the test.
+  // No user can create a file here, not even root.
   private static final Path NO_PLACE = Path.of("/proc");
 
   @TempDir Path directory;
@@ -56,7 +56,7 @@ class ReplicasWithoutADiskTest {
       await()
           .ignoreExceptions()
           .untilAsserted(() -> OldLogs.delete(directory.resolve("appendonlydir-replicas")));
-      // Who asks first finds out.
+      // Retried, because the first replica to sync runs into the failure.
       await().ignoreExceptions().untilAsserted(() -> expectServed(server, "two"));
       expectServed(server, "three");
     }

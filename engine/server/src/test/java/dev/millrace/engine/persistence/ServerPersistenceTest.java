@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Who gets a snapshot, and when. The test is the executor: a snapshot lasts until the test takes
- * note of its end.
+ * Tests the scheduling of RDB saves and AOF bases. The test acts as the executor, so a snapshot
+ * stays in progress until the test processes its completion.
  */
 @Timeout(30)
 class ServerPersistenceTest {
@@ -130,7 +130,7 @@ class ServerPersistenceTest {
     return persistence.save(mayWait, saved -> told.add(name + (saved ? " saved" : " not saved")));
   }
 
-  /** Lets the snapshot under way end; the next one may begin in the next round. */
+  /** Completes the running snapshot. The next snapshot can start in the next round. */
   private void finish() {
     await()
         .pollInSameThread()

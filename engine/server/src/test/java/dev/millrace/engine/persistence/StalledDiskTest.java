@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients see while the journal cannot write at all. */
+/** Tests client-visible behaviour while the journal cannot write at all. */
 @Tag("server")
 @Timeout(120)
 class StalledDiskTest {
@@ -52,8 +52,8 @@ class StalledDiskTest {
   }
 
   /**
-   * The journal leaves the space to a base that claims more than the volume has, until it is
-   * closed.
+   * Stalls the journal until the returned base is closed, by reserving more space than the volume
+   * has.
    */
   private BaseDraft stall() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();

@@ -34,7 +34,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The stream, its journal and the keeper of its log, without a server: the test is the executor.
+ * Fixture with a replication stream, a journal and a {@code LogKeeper}, but no server. The test
+ * acts as the executor.
  */
 public final class StreamOnDisk implements AutoCloseable {
   public static final ReplicationHistory HISTORY =
@@ -71,7 +72,7 @@ public final class StreamOnDisk implements AutoCloseable {
     return config;
   }
 
-  /** A command that says {@code word} enters the stream. */
+  /** Appends {@code ECHO word} to the replication stream. */
   void say(String word) {
     byte[] text = command(word).getBytes(StandardCharsets.US_ASCII);
     Memory.put(bytes.address(), text, 0, text.length);
@@ -87,36 +88,36 @@ public final class StreamOnDisk implements AutoCloseable {
     return keeper.begin(LogState.STARTING, purpose, "the test wants it");
   }
 
-  /** Takes the steps of a change that remain after the first. */
+  /** Completes an AOF state change that has already begun. */
   void complete(Change change, Next next) throws IOException {
     await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(change::hasJournalEnded);
     change.startJournal(next.open());
     change.done();
   }
 
-  /** Makes the next AOF. */
+  /** Opens the next AOF. */
   interface Next {
     SegmentedLog open() throws IOException;
   }
 
-  /** Waits until the log has all that was said. */
+  /** Waits until the whole replication stream is written to the AOF. */
   void awaitWritten() {
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
         .until(() -> {
-          // What found the ring full is entered by the next round.
+          // Retries events that could not be published because the ring was full.
           stream.publish();
           return disk.require().writtenOffset() == stream.offset();
         });
   }
 
-  /** Waits until nobody has anything of the stream to read yet. */
+  /** Waits until all consumers have read the whole replication stream. */
   void awaitDrained() {
     await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(stream::isDrained);
   }
 
-  /** The words that a log holds. */
+  /** Returns the arguments of the ECHO commands in the AOF, separated by spaces. */
   static String words(SegmentedLog log) throws IOException {
     StringBuilder all = new StringBuilder();
     SegmentReplay.of(
@@ -131,13 +132,13 @@ public final class StreamOnDisk implements AutoCloseable {
         .strip();
   }
 
-  /** A log in memory that begins at an offset. */
+  /** Creates an in-memory AOF that starts at {@code offset}. */
   SegmentedLog inMemory(long offset) throws IOException {
     return LogForReplicas.startInMemory(
         keeper.options(), new UnitScanner(), System::currentTimeMillis, offset, HISTORY);
   }
 
-  /** A base of no meaning, as long as its content. */
+  /** Writes dummy content to a base. */
   static BaseDraft write(BaseDraft draft, String content) throws IOException {
     draft.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.US_ASCII)));
     return draft;

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The recorded times tell where the stream ended at the end of every second. */
+/** Tests that the file records the replication offset at the end of every second. */
 class WriteTimesFileTest {
   private static final TimeMark.Origin MASTER = TimeMark.Origin.MASTER;
 

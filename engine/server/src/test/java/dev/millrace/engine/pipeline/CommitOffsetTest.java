@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** What may leave a server as it becomes a follower, a leader, and a follower again. */
+/**
+ * Tests which replies and stream offsets are released as a node changes from follower to leader and
+ * back.
+ */
 class CommitOffsetTest {
   private static final class Node implements CommitOffset.Source {
     boolean leads;

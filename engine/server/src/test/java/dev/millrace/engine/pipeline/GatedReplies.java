@@ -11,7 +11,7 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The real {@link ReplyGate} for a simulation, with a client of its own for each reply. */
+/** Wraps the real {@link ReplyGate} for simulations, using a separate client for each reply. */
 public final class GatedReplies {
   private static final ReplyPool POOL = new ReplyPool();
 
@@ -35,15 +35,15 @@ public final class GatedReplies {
   private final ReplyGate gate = new ReplyGate(() -> 0, () -> 0, commit);
   private final ArrayDeque<Reply> held = new ArrayDeque<>();
 
-  /** A gate that holds replies until this node has committed what they show. */
+  /** Creates a gate that holds each reply until the node has committed the data it exposes. */
   public GatedReplies(CommitOffset.Source node) {
     commit.synchronizeBy(node);
   }
 
   /**
-   * A reply that shows the dataset at {@code offset}.
+   * Sends a reply that exposes the dataset at {@code offset}.
    *
-   * @param sent called with true when it leaves, with false when an error replaces it
+   * @param sent called with true when the reply is released, or false when an error replaces it
    */
   public void reply(long offset, Consumer<Boolean> sent) {
     Client client = new Client(0, DetachedConnection.create(), new ReplyWriter(POOL, DISCARD), 0);
@@ -57,9 +57,10 @@ public final class GatedReplies {
   }
 
   /**
-   * The end of a round of the executor.
+   * Simulates the end of an executor round.
    *
-   * @param end of the stream, all of which a leader may have announced to a follower as committed
+   * @param end the end offset of the stream, which a leader may have announced to a follower as
+   *     committed
    */
   public void release(long end) {
     commit.announce(end);

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the look-ahead guesses from. That it changes nothing every test of commands shows, for
- * {@link CommandRunner} looks ahead before it runs them.
+ * Tests the inputs of the look-ahead. The command tests already show that it has no side effects,
+ * because {@link CommandRunner} runs it before every command.
  */
 class LookAheadTest {
   private final CommandRunner runner = new CommandRunner(1);
@@ -61,7 +61,7 @@ class LookAheadTest {
         continue;
       }
       Argument last = arguments.getLast();
-      // ZADD's options stand before; the look-ahead guesses that there are none.
+      // ZADD's options precede the member; the look-ahead assumes that there are none.
       Argument named =
           command.name().equals("zadd")
               ? last.parts().get(1)
@@ -102,7 +102,7 @@ class LookAheadTest {
     for (String key : List.of("small-set", "small-hash", "small-zset")) {
       assertThat(dictUnder(key)).as(key).isZero();
     }
-    // Each alone: it is a guess by a few bits of the hash, which another key may share.
+    // Test one key at a time: the lookup compares only a few hash bits, so keys may collide.
     for (List<String> add :
         List.of(
             List.of("SADD", "set", "member-%d"),

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class StatisticsTest {
-  /** As Redis does; a script chooses the words, and what is counted stays on the heap. */
+  /**
+   * Matches Redis. Scripts can return arbitrary error text, and every counted code stays on the
+   * heap.
+   */
   @Test
   void shouldTakeTheFirstWordOfAnErrorForItsCodeUnlessItIsLongOrAllThereIs() {
     Statistics statistics = new Statistics();

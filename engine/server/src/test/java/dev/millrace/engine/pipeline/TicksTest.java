@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** How often periodic work wakes the executor, with the time given from outside. */
+/** Tests how often periodic work wakes the executor, using a fake clock. */
 class TicksTest {
-  // The clock wraps around on the way, as System.nanoTime may.
+  // The clock overflows during the test, as System.nanoTime may.
   private long now = Long.MAX_VALUE - TimeUnit.SECONDS.toNanos(5);
   private boolean hasTimers;
   private int count;
@@ -18,7 +18,7 @@ class TicksTest {
     ticks.start(now);
   }
 
-  /** Ticks within that time, with a request so often; 0 for none. */
+  /** Counts the ticks in the given period. A request interval of 0 means no requests. */
   private int ticksIn(int seconds, int requestEveryMillis) {
     count = 0;
     for (int millis = 1; millis <= seconds * 1000; millis++) {

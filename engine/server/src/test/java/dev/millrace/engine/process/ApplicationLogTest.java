@@ -27,7 +27,7 @@ import org.slf4j.helpers.NOPMDCAdapter;
 import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/** An application that has the server within it keeps its own log, and the server writes there. */
+/** An embedded server logs through the host application's logging setup and does not change it. */
 @Timeout(120)
 class ApplicationLogTest {
   @TempDir Path directory;
@@ -65,7 +65,9 @@ class ApplicationLogTest {
         .allSatisfy(line -> assertThat(line).startsWith("application: "));
   }
 
-  /** What it prints until the server within it is ready. */
+  /**
+   * Runs the application and returns its output up to the point where the embedded server is ready.
+   */
   private List<String> logOfApplication(String classPath) throws IOException {
     Process application =
         new ProcessBuilder(
@@ -94,7 +96,7 @@ class ApplicationLogTest {
     return lines;
   }
 
-  /** Speaks, and then starts the server. */
+  /** Logs one line and then starts the server. */
   static final class Application {
     private Application() {}
 
@@ -118,7 +120,7 @@ class ApplicationLogTest {
     }
   }
 
-  /** Another one than Logback: prints what it is told. */
+  /** A minimal SLF4J provider that replaces Logback and prints every message. */
   public static final class PlainProvider implements SLF4JServiceProvider {
     private final IMarkerFactory markers = new BasicMarkerFactory();
     private final MDCAdapter context = new NOPMDCAdapter();

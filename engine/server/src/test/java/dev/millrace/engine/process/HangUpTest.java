@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients that send and hang up without a look at the reply. */
+/** Tests clients that send commands and disconnect without reading the replies. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @Tag("server")
 class HangUpTest {

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A thread that ends for want of memory takes the process along; any other is only told of. */
+/**
+ * An uncaught OutOfMemoryError terminates the process; other uncaught exceptions are only logged.
+ */
 class LostThreadTest {
   private final AtomicInteger exits = new AtomicInteger();
   private final LostThread handler = new LostThread(exits::incrementAndGet);
@@ -37,7 +39,9 @@ class LostThreadTest {
     assertThat(exits).hasValue(1);
   }
 
-  /** Raised by Java code, as for threads and direct buffers. */
+  /**
+   * An OutOfMemoryError thrown by Java code, as when a thread or direct buffer cannot be allocated.
+   */
   private static class Quiet extends OutOfMemoryError {
     private static final long serialVersionUID = 1;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What Linux is told of whom to end first. */
+/** Tests the value written to {@code oom_score_adj} for the Linux OOM killer. */
 class OomScoreTest {
   @TempDir Path directory;
 

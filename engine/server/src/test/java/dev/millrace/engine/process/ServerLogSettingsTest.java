@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Where the log goes, what its lines look like, and the file that names the process. */
+/** Tests the destination and format of the server log, and the PID file. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @Tag("server")
 class ServerLogSettingsTest {
@@ -27,7 +27,7 @@ class ServerLogSettingsTest {
     try (LiveServer server =
         LiveServer.start("--logfile", "redis.log", "--enable-debug-command", "yes")) {
       Path log = server.directory().resolve("redis.log");
-      // It answers a moment before it says that it is ready.
+      // The server accepts commands shortly before it logs that it is ready.
       await()
           .untilAsserted(() ->
               assertThat(Files.readString(log))

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** What a signal asks the server for. */
+/** Tests which kind of shutdown a signal requests. */
 class StopSignalsTest {
   private final Config config = new Config();
   private final List<Lifecycle.Shutdown> asked = new ArrayList<>();

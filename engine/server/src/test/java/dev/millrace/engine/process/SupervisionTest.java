@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What systemd hears, on a socket as it makes one. */
+/** Tests the notifications sent to systemd, using a stand-in for its notify socket. */
 @Timeout(60)
 class SupervisionTest {
   private static final String MORE_TIME = "\nEXTEND_TIMEOUT_USEC=30000000";
 
   @TempDir Path directory;
 
-  /** The receiving end, which Java does not have either. */
+  /** Receives on a Unix datagram socket through system calls, because Java has no API for it. */
   private static final class Listener implements AutoCloseable {
     private static final SystemCall SOCKET = SystemCall.returningInt("socket");
     private static final SystemCall BIND = SystemCall.returningInt("bind");
@@ -43,7 +43,9 @@ class SupervisionTest {
       }
     }
 
-    /** The next message; on a slow machine more time was asked for in between. */
+    /**
+     * Returns the next message, skipping the timeout extensions that are sent on a slow machine.
+     */
     String next() {
       String message = receive();
       return message.equals(MORE_TIME.strip()) ? next() : message;

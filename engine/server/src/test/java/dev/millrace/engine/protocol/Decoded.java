@@ -8,13 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a stream of bytes decodes to, in words that can be compared. */
+/** The result of decoding a byte stream, as comparable strings. */
 record Decoded(List<List<String>> commands, List<@Nullable String> wires, @Nullable String error) {
   static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** Decodes with the bytes cut at the given positions, moving the rest to a new buffer at each. */
+  /**
+   * Decodes the stream split at the given positions, moving the remainder to a new buffer at each
+   * split.
+   */
   static Decoded of(byte[] stream, int maxCommands, RequestDecoder decoder, int... cuts) {
     List<List<String>> commands = new ArrayList<>();
     List<@Nullable String> wires = new ArrayList<>();
@@ -55,7 +58,7 @@ record Decoded(List<List<String>> commands, List<@Nullable String> wires, @Nulla
     for (int i = 0; i < request.argc(); i++) {
       texts.add(request.text(i));
     }
-    // Whatever the lookup said must fit the arguments.
+    // The key hash must be consistent with the resolved command and its arguments.
     KnownCommand command = request.command();
     int key = command == null ? 0 : command.firstKey();
     boolean hasKey = key > 0 && key < request.argc();

@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Damaged requests, in checked memory: whatever comes is decoded or refused, in any pieces, and
- * takes memory in proportion to what came. For a long run {@code -Dmillrace.fuzz=10000000}, with
- * other damage by {@code -Dmillrace.fuzz.seed=N}.
+ * Fuzzes the decoder with corrupt requests in bounds-checked memory. Any input, however it is
+ * split, must be decoded or rejected using memory proportional to its size. Use {@code
+ * -Dmillrace.fuzz=10000000} for a long run and {@code -Dmillrace.fuzz.seed=N} for other mutations.
  */
 class MalformedRequestsTest {
   private static final long CYCLES = Long.getLong("millrace.fuzz", 30_000);

@@ -55,7 +55,7 @@ class RecentCommandsTest {
 
   private static @Nullable KnownCommand find(CommandLookup lookup, String name) {
     byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
-    // Exactly as long as the name, so that checked memory sees a byte read beyond it.
+    // Sized exactly to the name, so that bounds checking detects an over-read.
     try (Region region = new Region(Math.max(1, bytes.length))) {
       Memory.put(region.address(), bytes, 0, bytes.length);
       return lookup.find(region.address(), bytes.length);

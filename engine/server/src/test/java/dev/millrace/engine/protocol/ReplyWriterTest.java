@@ -121,7 +121,7 @@ class ReplyWriterTest {
     for (int i = 0; i < 5000; i++) {
       double d = Double.longBitsToDouble(random.nextLong());
       if (Double.isFinite(d)) {
-        // Seventeen digits always lead back to the same double.
+        // 17 significant digits always round-trip to the same double.
         assertThat(new BigDecimal(DoubleText.percent17g(d)).doubleValue()).isEqualTo(d);
       }
     }
@@ -272,7 +272,9 @@ class ReplyWriterTest {
     });
   }
 
-  /** Whatever is done with it, it must be back afterwards, and unchanged. */
+  /**
+   * Runs {@code use} on a lent value and asserts that the loan is released and the value unchanged.
+   */
   private static void withLentValue(Consumer<Loan> use) {
     try (SlabAllocator memory = new SlabAllocator()) {
       long value = memory.allocate(LENT_BYTES);

@@ -17,7 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The decoder against a corpus cut at every place, and against itself on damaged streams. */
+/**
+ * Tests that decoding does not depend on where the input is split, for a fixed corpus and for
+ * corrupted streams.
+ */
 class RequestDecoderTest {
   private static final KnownCommand KEYED = () -> 1;
   private static final KnownCommand KEYLESS = () -> 0;
@@ -159,7 +162,7 @@ class RequestDecoderTest {
         .isNull();
     Decoded tooLong = Decoded.of(bytes(longest), 9, decoder());
     assertThat(tooLong.error()).isEqualTo(error);
-    // The same when the end of the line came with it, and when it came byte by byte.
+    // The error must not depend on whether the line terminator has already arrived.
     assertThat(Decoded.of(bytes(longest + "1\r\n"), 9, decoder()).error()).isEqualTo(error);
   }
 
@@ -176,7 +179,7 @@ class RequestDecoderTest {
       }
       assertThat(in.count()).isEqualTo(1);
     }
-    // Reading it anew for each byte would be 1.8 billion checked reads, minutes.
+    // Rescanning the line for each byte would take 1.8 billion checked reads, or several minutes.
     assertThat(System.nanoTime() - start).isLessThan(10_000_000_000L);
   }
 

@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What keyspace notifications tell, in which order, beside redis-server. */
+/** Compares the content and order of keyspace notifications with redis-server. */
 @Timeout(120)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply fails the test anyway
 @Tag("server")
 class KeyEventsBesideRedisTest {
   @TempDir Path directory;
@@ -178,7 +178,7 @@ class KeyEventsBesideRedisTest {
         1 DEBUG|SET-ACTIVE-EXPIRE|0
         1 SET|a|1|PX|1
         """);
-    // Until it is certainly past on both sides.
+    // Wait until the key has expired on both servers.
     long end = System.nanoTime() + 20_000_000;
     while (System.nanoTime() < end) {
       Thread.onSpinWait();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What MONITOR shows, and what a monitoring client may do, beside redis-server. */
+/** Compares MONITOR output, and the commands allowed to a monitoring client, with redis-server. */
 @Timeout(60)
 @Tag("server")
 class MonitorBesideRedisTest {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every message and answer of publish/subscribe beside redis-server, several clients at once. */
+/** Compares every Pub/Sub message and reply with redis-server, using several clients. */
 @Timeout(120)
 @Tag("server")
 class PubSubBesideRedisTest {
@@ -186,7 +186,7 @@ class PubSubBesideRedisTest {
     return switch (random.nextInt(20)) {
       case 0, 1 -> new Object[] {"SUBSCRIBE", channel, channel(random)};
       case 2 -> new Object[] {"UNSUBSCRIBE", channel, channel(random)};
-      // One pattern in all: Redis visits patterns in no order.
+      // Use a single pattern, because Redis iterates over patterns in unspecified order.
       case 3 -> new Object[] {"PSUBSCRIBE", "c[0-9]*"};
       case 4 -> new Object[] {"PUNSUBSCRIBE", "c[0-9]*"};
       case 5 -> new Object[] {"SSUBSCRIBE", channel};

@@ -21,14 +21,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * L6: a message allocates nothing, whoever listens. Measured in a JVM of its own, for checked
- * memory, which is on in tests, keeps a stack trace for each allocation.
+ * L6: publishing allocates nothing, regardless of the subscribers. Measured in a separate JVM,
+ * because tests enable checked memory, which records a stack trace for each allocation.
  */
 class PublishCostTest {
   private static final int LISTENERS = 200;
   private static final int MESSAGES = 2_000;
 
-  /** Below this many bytes for all messages, what was allocated is not by them. */
+  /** Total allocation below this threshold is noise and not caused by the messages. */
   private static final long NOISE_BYTES = 16 * 1024;
 
   @Test

@@ -13,9 +13,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Listeners that do not read: what waits for them is bounded, and nobody else suffers. */
+/**
+ * Tests that the output buffer of a subscriber that does not read is bounded, and that other
+ * clients are unaffected.
+ */
 @Timeout(60)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply fails the test anyway
 @Tag("server")
 class SlowSubscriberTest {
   private static final byte[] MESSAGE = new byte[100_000];
@@ -32,7 +35,7 @@ class SlowSubscriberTest {
       slow.call("SUBSCRIBE", "news");
       good.call("SUBSCRIBE", "news");
       long reached = 2;
-      // The sockets' own buffers take some megabytes before anything waits here.
+      // The kernel socket buffers absorb a few megabytes before the output buffer starts to grow.
       for (int i = 0; i < 1000 && reached == 2; i++) {
         reached = (Long) server.client().call("PUBLISH", "news", MESSAGE);
         assertThat(good.readWire()).contains("message");

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The table of channels beside a map, growing and shrinking; checked memory finds what leaks. */
+/**
+ * Compares the channel table with a HashMap while it grows and shrinks. Checked memory detects
+ * leaks.
+ */
 class TopicTableTest {
   @Test
   void shouldHoldWhatAMapHolds() {
@@ -24,7 +27,7 @@ class TopicTableTest {
       TopicTable table = new TopicTable(memory);
       Map<String, Topic> model = new HashMap<>();
       for (int i = 0; i < 60_000; i++) {
-        // Waves: it grows to some thousands, and shrinks to few.
+        // Alternate between growing to thousands of entries and shrinking to a few.
         int range = 1 + (i / 10_000 % 2 == 0 ? 5_000 : 50);
         String text = "channel:" + random.nextInt(range);
         byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);

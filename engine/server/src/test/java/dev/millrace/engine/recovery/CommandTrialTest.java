@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which commands of a master are found to be unsupported before they are applied. */
+/** Tests the detection of unsupported commands from a master before they are applied. */
 class CommandTrialTest {
   private static final PluginCommands NO_PLUGINS = _ -> _ -> {};
 
@@ -39,7 +39,10 @@ class CommandTrialTest {
     return judge(line, trial::unsupported);
   }
 
-  /** Runs the command on the served dataset: "done", or what its error does to a replica. */
+  /**
+   * Runs the command on the live dataset. Returns "done" on success; on an error, whether a replica
+   * "goes on" or "stops".
+   */
   private String apply(Request request) {
     Command command = ((Command) Objects.requireNonNull(request.command())).called(request);
     Dataset dataset = served.dataset();

@@ -28,7 +28,10 @@ class StreamDecodingTest {
     return text.toString();
   }
 
-  /** What is found in the stream, by a thread that is two parts ahead at most. */
+  /**
+   * Returns the last argument of each command, decoded by a thread that runs at most two chunks
+   * ahead.
+   */
   private List<String> decoded(String stream) throws IOException {
     List<String> found = new ArrayList<>();
     byte[] bytes = stream.getBytes(StandardCharsets.ISO_8859_1);

@@ -90,7 +90,7 @@ class UnitScannerTest {
         command("MULTI") + command("SET", "k", "v") + "*2\r\n$6\r\nAPPEND\r\n$" + length;
     String after = "\r\n" + command("EXEC");
     long valueAt = before.length() + 2L;
-    // A file with a hole: only what is not zero takes room or time.
+    // A sparse file, so the zeros cost neither space nor time.
     try (FileChannel file =
             FileChannel.open(
                 directory.resolve("segment"),

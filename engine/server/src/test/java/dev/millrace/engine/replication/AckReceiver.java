@@ -6,14 +6,14 @@ import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.List;
 
-/** The real {@link Replica}, as it accounts for a follower's ACKs, for a simulation. */
+/** Exposes the ACK accounting of the real {@link Replica} to simulations. */
 public final class AckReceiver {
   private static final Client CLIENT =
       new Client(0, null, new ReplyWriter(new ReplyPool(), DetachedConnection.create()), 0);
 
   private final Replica replica = new Replica(CLIENT);
 
-  /** Takes {@code REPLCONF ACK applied [FACK durable]}. */
+  /** Processes {@code REPLCONF ACK applied [FACK durable]}. */
   public void receive(List<String> ack) {
     long durable = ack.size() > 4 ? Long.parseLong(ack.get(4)) : -1;
     replica.acknowledged(Long.parseLong(ack.get(2)), durable, 0);

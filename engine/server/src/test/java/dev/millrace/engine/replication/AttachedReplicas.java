@@ -2,11 +2,11 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.engine.command.Client;
 
-/** Replicas without a connection, for tests of what looks at replicas. */
+/** Replicas without a connection, for testing code that inspects replica state. */
 public final class AttachedReplicas {
   public final Replicas all = new Replicas();
 
-  /** Attaches one that has acknowledged all up to {@code offset}. */
+  /** Attaches a replica that has acknowledged {@code offset}. */
   public void attach(Client client, long offset) {
     Replica replica = all.of(client);
     replica.state(Replica.State.ONLINE);
@@ -14,7 +14,7 @@ public final class AttachedReplicas {
     acknowledge(client, offset);
   }
 
-  /** The replica that {@code client} is acknowledges more. */
+  /** Advances the acknowledged offset of the replica connected as {@code client}. */
   public void acknowledge(Client client, long offset) {
     all.of(client).acknowledged(offset, -1, 0);
   }

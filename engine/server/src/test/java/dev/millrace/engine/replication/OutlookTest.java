@@ -15,7 +15,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A stream of 10,000 bytes: the last 100 in memory, and those from 2,000 on in the AOF. */
+/**
+ * Tests how long an absent replica can still resume. The stream has 10,000 bytes: the last 100 are
+ * in the backlog, and the AOF starts at offset 2,000.
+ */
 class OutlookTest {
   private static final SplittableRandom RANDOM = new SplittableRandom(1);
   private static final ReplicationId ID = ReplicationId.random(RANDOM);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Where a replica is, as INFO and ROLE tell it to Sentinel. */
+/** Tests the replica address that INFO and ROLE report to Sentinel. */
 class ReplicaAddressTest {
   @ParameterizedTest
   @CsvSource({

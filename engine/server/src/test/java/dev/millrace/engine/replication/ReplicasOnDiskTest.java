@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the next start finds. The test decides when the other thread gets to its work. */
+/**
+ * Tests the replica positions that are persisted for the next startup. The test controls when
+ * background writes run.
+ */
 class ReplicasOnDiskTest implements OffExecutor {
   private static final ReplicationId ID = ReplicationId.parse("a".repeat(40));
 

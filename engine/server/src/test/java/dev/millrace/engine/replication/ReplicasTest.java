@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Which replicas count as absent, as they come and go. */
+/** Tests the tracking of absent replicas across connects and disconnects. */
 class ReplicasTest {
   private static final ReplicationId ID = ReplicationId.parse("a".repeat(40));
   private static final ReplicationId FOREIGN = ReplicationId.parse("b".repeat(40));

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is done by the clock, and when. */
+/** Tests the scheduling of periodic tasks. */
 class HousekeepingTest {
   private static final long START = 1_700_000_000_000L;
 

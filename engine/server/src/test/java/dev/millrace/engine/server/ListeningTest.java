@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Where the server listens, and how that is changed while it runs. */
+/** Tests the listening addresses, and changing them at runtime. */
 @Timeout(60)
 @Tag("server")
 class ListeningTest {

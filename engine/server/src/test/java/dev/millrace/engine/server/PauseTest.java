@@ -16,9 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** CLIENT PAUSE keeps the dataset as it is. */
+/** Tests that the dataset does not change during CLIENT PAUSE. */
 @Timeout(60)
-@SuppressWarnings("NullAway") // a reply that is null fails the test as well
+@SuppressWarnings("NullAway") // a null reply fails the test anyway
 @Tag("server")
 class PauseTest {
   @TempDir Path directory;

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code rename-command}: clients type other names, everything else keeps to the commands' own. */
+/**
+ * Tests {@code rename-command}: clients use the new names, while ACLs and the AOF use the original
+ * names.
+ */
 @Timeout(60)
 @Tag("server")
 class RenamedCommandsTest {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When a server that is told to end does so, and when it goes on. */
+/** Tests when a requested shutdown completes and when the server keeps running. */
 class ServerLifecycleTest {
   private static final Shutdown NOW = new Shutdown(null, true, false);
   private static final Shutdown FORCED = new Shutdown(null, false, true);
@@ -64,7 +64,7 @@ class ServerLifecycleTest {
           Supervision.NONE,
           new ServerLifecycle.Ending(() -> ends++, forcedEnd));
 
-  /** An AOF that is as the test says, and saves that end when it says so. */
+  /** Fake storage whose AOF state and save completion are controlled by the test. */
   private final class Disk implements StorageAtShutdown {
     @Override
     public boolean isComplete() {

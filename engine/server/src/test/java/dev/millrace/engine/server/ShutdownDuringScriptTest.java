@@ -14,7 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A shutdown keeps all of a slow script and its transaction, or nothing. */
+/**
+ * A shutdown persists either all or none of the writes of a slow script and its enclosing
+ * transaction.
+ */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @Tag("server")
 class ShutdownDuringScriptTest {
@@ -113,7 +116,7 @@ class ShutdownDuringScriptTest {
     }
   }
 
-  /** A server that has saved the key {@code k}, and soon considers a script slow. */
+  /** Starts a server with key {@code k} saved and a low {@code busy-reply-threshold}. */
   private static LiveServer withSlowScripts(String appendonly) {
     LiveServer server =
         LiveServer.start(

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A server that is told to end while a replica lacks something. */
+/** Tests shutdown of a running server, in particular while a replica is lagging. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @Tag("server")
 class ShutdownTest {
@@ -102,7 +102,8 @@ class ShutdownTest {
   void theFinalSaveShouldHoldEveryAcknowledgedWrite() {
     SimulatedServer server = SimulatedServer.start("save 900 1", "appendonly no");
     server.client().text("DEBUG", "POPULATE", "100");
-    // The rate limit would make the save last for hours, and the delay makes it last a second.
+    // If applied, the rate limit would make the save take hours. The key delay makes it take one
+    // second.
     server.client().text("CONFIG", "SET", "snapshot-max-rate", 1, "rdb-key-save-delay", 10_000);
     RespClient writer = server.connect();
     long acknowledged = Long.parseLong(writer.text("INCR", "n"));
@@ -152,7 +153,7 @@ class ShutdownTest {
   void aForcedShutdownShouldNameAnAofFileThatIsGone() throws Exception {
     try (LiveServer server = LiveServer.start("--appendfsync", "always")) {
       server.client().text("SET", "k", "v");
-      // Or the background check would repair the AOF.
+      // Otherwise the background check would repair the AOF.
       server.client().text("DEBUG", "PAUSE-CRON", 1);
       String segment = new SegmentName(0).fileName();
       Files.delete(server.logDirectory().resolve(segment));
@@ -166,7 +167,7 @@ class ShutdownTest {
   @Test
   void aFailedAofShouldRefuseAPlainShutdownAndGiveExitStatusOne() throws Exception {
     try (LiveServer server = LiveServer.start("--aof-segment-size", "4096")) {
-      // The next segment cannot be created while a file is in the place of the data directory.
+      // Replace the data directory with a file, so that the next segment cannot be created.
       server.client().text("DEBUG", "PAUSE-CRON", 1);
       // A running server would recreate the directory between these two steps.
       Signals.freeze(server.processId());
@@ -236,7 +237,7 @@ class ShutdownTest {
   void shouldGoOnWhenASignalTellsItToEndAndItsDatasetCannotBeSaved() throws Exception {
     try (LiveServer server = LiveServer.start("--save", "900 1", "--appendonly", "no")) {
       server.client().text("SET", "k", "1");
-      // No file can take the place of a directory.
+      // The save fails, because a file cannot replace a directory.
       Path inTheWay = Files.createDirectory(server.directory().resolve("dump.rdb"));
       server.terminate();
       while (!server.log().contains("Errors trying to shut down the server")) {
@@ -304,13 +305,13 @@ class ShutdownTest {
       server.stop();
       server.restart();
       assertThat(server.client().text("GET", "k")).isEqualTo("1");
-      // Only the ledger knows it.
+      // The previous replication ID is stored only in the ledger.
       assertThat(server.infoField("replication", "master_replid2")).isEqualTo(id);
       assertThat(server.log()).doesNotContain("ledger");
     }
   }
 
-  /** A replica that has the first of two writes. */
+  /** Connects a replica that has acknowledged only the first of two writes. */
   private static RespClient laggingReplica(Peer master, Supplier<RespClient> connect) {
     master.client().text("SET", "k", "1");
     String id = master.infoField("replication", "master_replid");

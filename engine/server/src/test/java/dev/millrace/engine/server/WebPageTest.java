@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A web page that has its reader's browser send a form to the server's port. */
+/**
+ * Tests the protection against cross-protocol scripting, where a web page makes a browser post a
+ * form to the server's port.
+ */
 @Timeout(60)
 @Tag("server")
 class WebPageTest {

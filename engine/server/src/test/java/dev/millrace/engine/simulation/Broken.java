@@ -1,14 +1,14 @@
 package dev.millrace.engine.simulation;
 
-/** A promise was broken. */
+/** Thrown when a simulation violates an invariant. */
 @SuppressWarnings("serial")
 public final class Broken extends AssertionError {
   private Broken(String how) {
     super(how);
   }
 
-  /** Fails with a sentence that says how it was broken. */
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would be a dependency of its own
+  /** Throws with the formatted message unless the invariant holds. */
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
   public static void unless(boolean kept, String how, Object... details) {
     if (!kept) {
       throw new Broken(how.formatted(details));

@@ -3,7 +3,7 @@ package dev.millrace.engine.simulation;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** What lies between the processes: how long messages take, and ways that are cut. */
+/** The network between simulated processes: message latency and partitions. */
 public class SimulatedNetwork {
   private static final int MOST_PROCESSES = 64;
 
@@ -11,45 +11,45 @@ public class SimulatedNetwork {
   public final SplittableRandom random;
   public final Story story;
 
-  /** Who does something now. */
+  /** The process that is currently executing. */
   @Nullable SimulatedProcess running;
 
   private final int[][] cuts = new int[MOST_PROCESSES][MOST_PROCESSES];
   private int processes;
   private int latencyBound = 3;
 
-  /** One on which nothing is wrong yet. */
+  /** Creates a network with no faults. */
   public SimulatedNetwork(SplittableRandom random, Story story) {
     this.random = random;
     this.story = story;
   }
 
-  /** Gives a process its number in the tables. */
+  /** Allocates the index of a new process in the partition table. */
   int add() {
     return processes++;
   }
 
-  /** Something has happened that helps to understand the rest. */
+  /** Adds an event of the given process to the trace. */
   public final void tell(SimulatedProcess who, String what) {
     story.add(timeline.now(), who.name, what);
   }
 
-  /** Whoever does something now says what. */
+  /** Adds an event of the currently executing process to the trace. */
   public final void tell(String what) {
     story.add(timeline.now(), running == null ? "" : running.name, what);
   }
 
-  /** How long the next message takes. */
+  /** Returns a random latency for the next message. */
   public final int latency() {
     return random.nextInt(latencyBound);
   }
 
-  /** Lets messages take up to so long. */
+  /** Sets the upper bound of the message latency. */
   public final void slowDown(int bound) {
     latencyBound = bound;
   }
 
-  /** Lets nothing through from one process to another until {@link #mend}, which undoes it once. */
+  /** Blocks traffic in one direction. Calls nest: each needs its own {@link #mend}. */
   public final void cut(SimulatedProcess from, SimulatedProcess to) {
     cuts[from.number][to.number]++;
   }
@@ -59,7 +59,7 @@ public class SimulatedNetwork {
     cuts[from.number][to.number]--;
   }
 
-  /** Whether nothing comes through. */
+  /** Whether traffic in this direction is blocked. */
   public final boolean isCut(SimulatedProcess from, SimulatedProcess to) {
     return cuts[from.number][to.number] > 0;
   }

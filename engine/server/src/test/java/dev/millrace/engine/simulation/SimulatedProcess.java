@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A process on a machine of its own, with a clock. It can be started, stopped for a while as
- * SIGSTOP does, and killed, also in the middle of what it is doing.
+ * A simulated process with its own machine and clock. It can be started, suspended as by SIGSTOP,
+ * and killed, even in the middle of an operation.
  */
 public abstract class SimulatedProcess {
   private static final long EPOCH = 1_800_000_000_000L;
 
-  /** Ends a process in the middle of its work. */
+  /** Unwinds the stack of a process that is killed in the middle of an operation. */
   @SuppressWarnings("serial")
   private static final class Killed extends Error {
     private static final Killed NOW = new Killed();
@@ -23,7 +23,7 @@ public abstract class SimulatedProcess {
 
   public final String name;
 
-  /** Its place in the network's tables. */
+  /** The index of this process in the network's partition table. */
   final int number;
 
   private final SimulatedNetwork around;
@@ -35,46 +35,46 @@ public abstract class SimulatedProcess {
   private long clockAhead;
   private double clockDrift;
 
-  /** One that does not run yet. */
+  /** Creates a process that is not started yet. */
   protected SimulatedProcess(SimulatedNetwork network, String name) {
     this.around = network;
     this.name = name;
     this.number = network.add();
   }
 
-  /** What the process does when it starts. */
+  /** Called when the process starts. */
   protected abstract void begin();
 
-  /** It was killed: what others notice of that. */
+  /** Called when the process is killed, to apply the effects that its peers observe. */
   protected abstract void ended();
 
-  /** Whether there is a process, stopped or not. */
+  /** Whether the process is alive, even if suspended. */
   public final boolean runs() {
     return runs;
   }
 
-  /** Whether it does what it is asked for. */
+  /** Whether the process is alive and not suspended. */
   public final boolean answers() {
     return runs && !stopped;
   }
 
-  /** What its clock shows. */
+  /** The local wall-clock time, including skew and drift. */
   public final long clock() {
     long now = around.timeline.now();
     return EPOCH + clockAhead + now + (long) (now * clockDrift);
   }
 
-  /** Somebody sets the clock. */
+  /** Steps the clock by the given amount. */
   public final void setClock(long millisForward) {
     clockAhead += millisForward;
   }
 
-  /** Makes the clock go too fast, or too slowly. */
+  /** Makes the clock run fast or slow by the given fraction. */
   public final void letClockDrift(double share) {
     clockDrift = share;
   }
 
-  /** Starts it if it does not run. */
+  /** Starts the process unless it is already running. */
   public final void start() {
     if (!runs) {
       runs = true;
@@ -84,7 +84,7 @@ public abstract class SimulatedProcess {
     }
   }
 
-  /** Kills it; what it was going to do is not done. */
+  /** Kills the process and discards its pending work. */
   public final void kill() {
     runs = false;
     stopped = false;
@@ -94,18 +94,21 @@ public abstract class SimulatedProcess {
     ended();
   }
 
-  /** Kills it in the middle of what it does: nothing that stands behind the call is done. */
+  /** Kills the process at the call site. Never returns normally. */
   public final void killHere() {
     kill();
     throw Killed.NOW;
   }
 
-  /** Stops it for a while. */
+  /** Suspends the process, as SIGSTOP does. */
   public final void stop() {
     stopped = runs;
   }
 
-  /** Lets a stopped process go on, which finds messages and timers that are due, in any order. */
+  /**
+   * Resumes a suspended process, which handles its queued messages and expired timers in either
+   * order.
+   */
   public final void goOn() {
     stopped = false;
     boolean timersFirst = around.random.nextBoolean();
@@ -121,7 +124,7 @@ public abstract class SimulatedProcess {
     }
   }
 
-  /** Does what a message asks for, once the process runs. */
+  /** Runs a message handler, or queues it while the process is suspended. */
   public final void receive(Runnable work) {
     if (stopped) {
       received.add(work);
@@ -130,7 +133,7 @@ public abstract class SimulatedProcess {
     }
   }
 
-  /** Has the process do something later, if it still lives. */
+  /** Schedules work, which is dropped if the process is killed first. */
   public final void after(long millis, Runnable work) {
     int now = life;
     around.timeline.after(
@@ -153,7 +156,7 @@ public abstract class SimulatedProcess {
     try {
       work.run();
     } catch (Killed killed) {
-      // It has left nothing behind but what others see.
+      // kill() has already cleaned up; the exception only unwinds the stack.
     } finally {
       around.running = before;
     }

@@ -2,14 +2,14 @@ package dev.millrace.engine.simulation;
 
 import java.util.ArrayDeque;
 
-/** The last things that have happened, for whoever has to find out why something went wrong. */
+/** A bounded trace of recent events, for diagnosing a failed simulation. */
 public final class Story {
   private record Happened(long at, String who, String what) {}
 
   private final ArrayDeque<Happened> last = new ArrayDeque<>();
   private final int length;
 
-  /** Remembers so many things. */
+  /** Creates a trace that retains the last {@code length} events. */
   public Story(int length) {
     this.length = length;
   }

@@ -13,7 +13,7 @@ public final class Timeline {
   private static final int SLOTS = 1 << 17;
   private static final long MILLI = 1_000_000;
 
-  /** The events of one slot form a ring sorted by time, of which the last one is known. */
+  /** The events of a slot form a circular list sorted by time; the slot points to its tail. */
   private static final class Event {
     final long atNanos;
     final Runnable work;
@@ -28,22 +28,22 @@ public final class Timeline {
   private final @Nullable Event[] last = new Event[SLOTS];
   private long nowNanos;
 
-  /** Milliseconds since it began. */
+  /** Milliseconds since the start of the simulation. */
   public long now() {
     return nowNanos / MILLI;
   }
 
-  /** Nanoseconds since it began. */
+  /** Nanoseconds since the start of the simulation. */
   public long nanos() {
     return nowNanos;
   }
 
-  /** Schedules work, after all that is already due by then. */
+  /** Schedules work after a delay. Events with the same time run in FIFO order. */
   public void after(long millis, Runnable work) {
     afterNanos(Math.multiplyExact(millis, MILLI), work);
   }
 
-  /** Schedules work, after all that is already due by then. */
+  /** Schedules work after a delay. Events with the same time run in FIFO order. */
   public void afterNanos(long nanos, Runnable work) {
     Event added = new Event(nowNanos + nanos, work);
     long millisecond = added.atNanos / MILLI;
@@ -67,17 +67,20 @@ public final class Timeline {
     before.next = added;
   }
 
-  /** Lets time pass. */
+  /** Advances time, running the events that become due. */
   public void pass(long millis) {
     passUntil(() -> false, millis);
   }
 
-  /** Lets time pass. */
+  /** Advances time, running the events that become due. */
   public void passNanos(long nanos) {
     runUntil(() -> false, nowNanos + nanos);
   }
 
-  /** Lets time pass until a condition holds, for at most {@code millis}; whether it holds. */
+  /**
+   * Advances time until the condition holds or {@code millis} have elapsed. Returns whether the
+   * condition holds.
+   */
   public boolean passUntil(BooleanSupplier holds, long millis) {
     return runUntil(holds, nowNanos + Math.multiplyExact(millis, MILLI));
   }

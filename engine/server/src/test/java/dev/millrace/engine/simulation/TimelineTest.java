@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Virtual time brings everything in its turn. */
+/** Tests the ordering of events in virtual time. */
 class TimelineTest {
   private final Timeline timeline = new Timeline();
   private final List<String> done = new ArrayList<>();

@@ -3,15 +3,16 @@ package dev.millrace.engine.simulation;
 import java.util.Arrays;
 
 /**
- * All writes that were ever done, each on top of others. A dataset is the number of its last write;
- * 0 is the empty one. So two servers can have the same dataset, or have gone different ways.
+ * A tree of all writes, in which each write points to its predecessor. A dataset is identified by
+ * its last write, with 0 for the empty dataset, so the tree shows whether two servers are identical
+ * or have diverged.
  */
 public final class Writes {
   private int[] before = new int[256];
   private int[] sizes = new int[256];
   private int count;
 
-  /** Adds a write to a dataset, and gives the new one. */
+  /** Appends a write to a dataset and returns the resulting dataset. */
   public int write(int dataset) {
     if (++count == before.length) {
       before = Arrays.copyOf(before, 2 * count);
@@ -27,7 +28,7 @@ public final class Writes {
     return sizes[dataset];
   }
 
-  /** Whether a dataset has a write in it. */
+  /** Whether the dataset contains the write. */
   public boolean has(int dataset, int write) {
     int at = dataset;
     while (at > write) {

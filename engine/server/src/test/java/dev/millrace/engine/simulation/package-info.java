@@ -1,6 +1,6 @@
 /**
- * What simulations of several servers stand on: one thread, virtual time, processes that may die at
- * any moment, and a network that loses its ways.
+ * The framework for multi-server simulations: a single thread, virtual time, processes that can
+ * crash at any point, and network partitions.
  */
 @NullMarked
 package dev.millrace.engine.simulation;

@@ -5,7 +5,7 @@ import dev.millrace.engine.memory.Region;
 import java.nio.charset.StandardCharsets;
 import java.util.random.RandomGenerator;
 
-/** Bytes off-heap for one test: exactly as long as given, so that reading past them is a fault. */
+/** An off-heap copy of test data, sized exactly so that an over-read is detected. */
 final class Bytes implements AutoCloseable {
   private final Region region;
   private final int length;
@@ -37,7 +37,10 @@ final class Bytes implements AutoCloseable {
     region.close();
   }
 
-  /** Values of all kinds: numbers and almost-numbers, texts that compress, noise, any length. */
+  /**
+   * Returns a random value of varying length: an integer, an integer-like string, compressible text
+   * or noise.
+   */
   static byte[] someValue(RandomGenerator random, int lengthMax) {
     return switch (random.nextInt(5)) {
       case 0 ->
@@ -56,7 +59,7 @@ final class Bytes implements AutoCloseable {
     return bytes;
   }
 
-  /** Words from a small stock: compresses well. */
+  /** Returns compressible text built from a small vocabulary. */
   static byte[] text(RandomGenerator random, int length) {
     byte[] bytes = new byte[length];
     byte[] words =

@@ -3,9 +3,9 @@ package dev.millrace.engine.snapshot;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
-/** Ways in which bytes go bad. */
+/** Random byte mutations for fuzz tests. */
 final class Damage {
-  /** How often a fuzz test tries: {@code -Dmillrace.fuzz.cycles=1000000} for a long run. */
+  /** Iterations per fuzz test. Use {@code -Dmillrace.fuzz.cycles=1000000} for a long run. */
   static final int CYCLES = Integer.getInteger("millrace.fuzz.cycles", 8_000);
 
   private static final int[] TELLING = {
@@ -16,7 +16,8 @@ final class Damage {
   private Damage() {}
 
   /**
-   * A damaged copy: bytes flipped, replaced by telling ones, cut, repeated, removed or inserted.
+   * Returns a corrupted copy: truncated, or with bytes flipped, replaced by special or random
+   * values, duplicated or removed.
    */
   static byte[] some(RandomGenerator random, byte[] whole) {
     byte[] bytes = whole.clone();

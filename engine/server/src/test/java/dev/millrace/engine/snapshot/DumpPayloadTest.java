@@ -91,7 +91,7 @@ class DumpPayloadTest {
     byte[] empty = {};
     byte[] noValue = sum(new byte[] {}, 10);
     byte[] cut = sum(new byte[] {0, 50, 'a'}, 10);
-    // Redis lets a value reach into the footer; here that is damage.
+    // Redis allows a value to extend into the footer; Millrace treats that as corruption.
     byte[] intoFooter = sum(new byte[] {0, 5, 'a'}, 10);
     byte[] unknownType = sum(new byte[] {99, 1, 'a'}, 10);
     byte[] badLength = sum(new byte[] {0, (byte) 0x90, 0, 0, 0, 1, 'a'}, 10);

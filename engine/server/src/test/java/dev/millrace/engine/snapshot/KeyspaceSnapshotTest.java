@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From a keyspace under change, through a file, into another keyspace. */
+/** Snapshots a keyspace under concurrent writes and loads the file into a second keyspace. */
 class KeyspaceSnapshotTest {
   private static final long NOW = 1_800_000_000_000L;
   private static final int DATABASES = 4;

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Values that a snapshot writes in slices: whatever commands do to them between the cut and the
- * end, the file has them as they were at the cut.
+ * Tests large values that a snapshot writes in slices. The file must contain their state at the
+ * snapshot point, regardless of later writes.
  */
 @Timeout(120)
 class LargeValuesSnapshotTest {
@@ -37,7 +37,7 @@ class LargeValuesSnapshotTest {
   private static final long SLICE_NANOS = 10_000;
 
   /**
-   * Kinds of large values: how one grows, how one of its elements changes or goes, how it reads.
+   * The types of large value, with the commands that add, modify, remove and read their elements.
    */
   private enum Kind {
     HASH,
@@ -108,7 +108,7 @@ class LargeValuesSnapshotTest {
     }
 
     private static String value(int element, int choice) {
-      // Two of the same length, so that one is written over the other in place.
+      // Two choices have the same length, to exercise in-place overwrites.
       return (choice == 0 ? "value:" : choice == 1 ? "VALUE:" : "a longer value:") + element;
     }
   }
@@ -226,7 +226,7 @@ class LargeValuesSnapshotTest {
     live.takeStream();
   }
 
-  /** What each large value reads as, and how many keys there are. */
+  /** Returns the content of each large value and the key count. */
   private static Map<String, List<String>> contents(CommandRunner runner) {
     Map<String, List<String>> contents = new TreeMap<>();
     for (Kind kind : Kind.values()) {
@@ -267,7 +267,7 @@ class LargeValuesSnapshotTest {
     }
   }
 
-  /** A snapshot under way, as the server drives one. */
+  /** A running snapshot, advanced the same way as in the server. */
   private final class Snapshot {
     private final CompletableFuture<SnapshotOutcome> ended = new CompletableFuture<>();
     private final SnapshotChannel channel;

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** Source and target have their exact lengths, so the checked mode finds any access past them. */
 class LzfDecoderTest {
-  /** Random LZF instructions, and what they mean when they are carried out byte by byte. */
+  /** Random LZF instructions and their expected output, computed byte by byte. */
   private record Sample(byte[] packed, byte[] plain) {
     static Sample of(SplittableRandom random) {
       ByteArrayOutputStream packed = new ByteArrayOutputStream();
@@ -62,7 +62,7 @@ class LzfDecoderTest {
     }
   }
 
-  /** Empty if the decoder refuses. */
+  /** Returns the decompressed bytes, or an empty array if the decoder rejects the input. */
   private static byte[] expanded(byte[] packed, int length) {
     try (Bytes source = Bytes.of(packed);
         Bytes target = Bytes.of(new byte[length])) {

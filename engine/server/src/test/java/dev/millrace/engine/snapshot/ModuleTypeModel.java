@@ -17,9 +17,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The specification of a plugin's value type: random writes, a snapshot in slices, lazy freeing and
- * a compaction that moves every block take turns. A twin that only runs the writes is the oracle,
- * and the checked memory reports any use of an old address, and any leak.
+ * Model test for a plugin's value type. It interleaves random writes, a sliced snapshot, lazy
+ * freeing and a compaction that moves every block. The oracle is a twin dataset that runs only the
+ * writes; checked memory detects stale addresses and leaks.
  */
 public final class ModuleTypeModel implements AutoCloseable {
   /** The keys that the writes may use. */
@@ -47,7 +47,7 @@ public final class ModuleTypeModel implements AutoCloseable {
     compaction = new Compaction(live.keyspace(), BlockMover.ofAllSlabs(live.memory()));
   }
 
-  /** Checks that a snapshot taken under writes holds the values as they were at its cut. */
+  /** Checks that a snapshot taken during writes contains the values as of the snapshot point. */
   public void checkSnapshot(Path file) throws Exception {
     for (int i = 0; i < WRITES_BETWEEN_SNAPSHOTS; i++) {
       write();

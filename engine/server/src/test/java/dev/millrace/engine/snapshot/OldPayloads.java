@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Payloads in the forms of every RDB version, for tests. */
+/** Test payloads in the encodings of every RDB version. */
 final class OldPayloads {
-  /** Make, on a Redis 7.0, small values of every type and encoding. */
+  /** Commands that create small values of every type and encoding on Redis 7.0. */
   static final List<String> COMMANDS =
       List.of(
           "SET string-number 12345",
@@ -38,10 +38,10 @@ final class OldPayloads {
 
   private OldPayloads() {}
 
-  /** Values in the forms of Redis before 7.0, and of those after it. */
+  /** Values in the encodings of Redis versions older and newer than 7.0. */
   static List<byte[]> all() {
     return List.of(
-        // a list, a set, a sorted set with textual scores, a hash: plain
+        // plain encodings: list, set, sorted set with text scores, hash
         hex("01" + "02" + "0161" + "0162"),
         hex("02" + "02" + "0161" + "c001"),
         hex("03" + "03" + "0161" + "03312e35" + "0162" + "fe" + "0163" + "ff"),
@@ -55,15 +55,15 @@ final class OldPayloads {
         hex("0e" + "02" + "15" + ZIPLIST_A_1_B_2 + "15" + ZIPLIST_A_1_B_2),
         // a set as listpack
         hex("14" + "0f" + "0f0000000300" + "816102" + "0101" + "816202" + "ff"),
-        // a hash of which a field expires
+        // a hash with an expiring field
         hex("18" + "00d8c32cbb030000" + "02" + "01" + "0161" + "0162" + "00" + "0163" + "0164"),
-        // the same of a release candidate, and two hashes by a template
+        // a hash with an expiring field in release-candidate format, and two template hashes
         hex("16" + "01" + "81000003bb2cc3d800" + "0161" + "0162"),
         hex("1f" + "01" + "01" + "0161" + "0162"),
         hex("1d" + "01" + "01" + "0161" + "0b" + "0b0000000200" + "0701" + "0101" + "ff"));
   }
 
-  /** With a footer: version and a correct checksum. */
+  /** Appends the DUMP footer: the version and a valid checksum. */
   static byte[] sum(byte[] body, int version) {
     byte[] whole = Arrays.copyOf(body, body.length + 10);
     whole[body.length] = (byte) version;

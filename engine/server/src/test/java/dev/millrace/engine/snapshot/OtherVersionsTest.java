@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What release candidates, later versions of Redis, and Valkey write in their own way. */
+/** Tests RDB encodings specific to release candidates, newer Redis versions and Valkey. */
 class OtherVersionsTest {
   private static final long LATER = 1_900_000_000_000L;
 
@@ -33,7 +33,7 @@ class OtherVersionsTest {
     }
   }
 
-  /** The reply to a command without its lengths. */
+  /** Runs a command and returns its reply without the RESP length prefixes. */
   private String ask(String line) {
     String reply = runner.wire((Object[]) line.split(" ", -1));
     return reply.replaceAll("[$*]\\d+\r\n", "").replace("\r\n", " ").trim();
@@ -81,7 +81,9 @@ class OtherVersionsTest {
         .hasMessageContaining("unknown hash template 7, in key \"k\"");
   }
 
-  /** A stream of one entry, 1-1 f v, which a consumer has given back, up to its groups' end. */
+  /**
+   * Writes a stream with one pending entry, 1-1 f v, stopping before the consumer's pending list.
+   */
   private static Rdb stream(Rdb rdb, int type) {
     rdb.octets(type).string("s").octets(1, 16).id(1, 1);
     rdb.listpack(1, 0, 1, "f", 0, 2, 0, 0, "v", 4);
@@ -117,7 +119,7 @@ class OtherVersionsTest {
     assertThat(ask("GET k")).isEqualTo("on its way");
   }
 
-  /** A module's value as far as its ID: nine letters of six bits, and a version of ten. */
+  /** Encodes the ID that starts a module value: nine 6-bit characters and a 10-bit version. */
   private static int[] moduleValue(String name) {
     String letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     long id = name.chars().mapToLong(letters::indexOf).reduce(0, (all, one) -> all << 6 | one);
@@ -173,7 +175,7 @@ class OtherVersionsTest {
     assertThat(ask("ZSCORE z a")).isEqualTo("-0");
   }
 
-  /** The value alone, as DUMP gives it, with the footer of a version. */
+  /** Converts the value to a DUMP payload with the footer for {@code version}. */
   private static byte[] payload(Rdb rdb, int version) {
     byte[] all = rdb.bytes();
     return OldPayloads.sum(Arrays.copyOfRange(all, 9, all.length), version);

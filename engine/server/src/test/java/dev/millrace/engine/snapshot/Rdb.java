@@ -4,7 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Puts an RDB of any version together, octet by octet. */
+/** Builds an RDB of any version byte by byte. */
 final class Rdb {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
@@ -28,12 +28,12 @@ final class Rdb {
     return int32((int) value).int32((int) (value >>> 32));
   }
 
-  /** The ID of a stream's entry as it is, not as a string. */
+  /** Writes a raw stream entry ID, without a string length prefix. */
   Rdb id(long millis, long sequence) {
     return int64(Long.reverseBytes(millis)).int64(Long.reverseBytes(sequence));
   }
 
-  /** A string that is a listpack of short texts, ints below 128 and longs. */
+  /** Writes a listpack as an RDB string. Supports short strings, ints below 128, and longs. */
   Rdb listpack(Object... elements) {
     ByteArrayOutputStream packed = new ByteArrayOutputStream();
     for (Object element : elements) {

@@ -17,7 +17,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What an RDB holds, as a model on the heap that tests compare; and its way to bytes and back. */
+/**
+ * An on-heap model of an RDB's contents for comparison in tests, with methods to read and write RDB
+ * bytes.
+ */
 final class RdbImage implements RdbVisitor {
   /** One key; texts hold one byte per char. */
   record Item(String value, boolean stored, long expireAtMillis, long idleSeconds, int frequency) {}
@@ -31,7 +34,7 @@ final class RdbImage implements RdbVisitor {
     return readAhead(Channels.newChannel(new ByteArrayInputStream(rdb)));
   }
 
-  /** As a start reads, with another thread that reads ahead. */
+  /** Reads with a read-ahead thread, as the server does at startup. */
   static RdbImage readAhead(ReadableByteChannel source) throws IOException {
     RdbImage image = new RdbImage();
     try (RdbReadAhead ahead =

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Reading ahead changes no result and no error; a reader without it is the oracle. */
+/** Tests that read-ahead produces the same results and errors as a plain reader. */
 @Tag("server")
 class RdbReadAheadTest {
   /** The scanner leaves the last few bytes of an RDB to the reader. */
@@ -124,7 +124,8 @@ class RdbReadAheadTest {
   void shouldFindEveryKeyThatAStockServerSaves(String peer) throws IOException {
     try (RealRedis redis =
         peer.equals("REDIS_7") ? RealRedis.start() : LaterPeers.valueOf(peer).start()) {
-      // A server that lacks a command refuses it, and saves the key without that feature.
+      // A server that does not support a command rejects it, and saves the key without that
+      // feature.
       String script =
           """
           for _, size in ipairs({3, 600}) do
@@ -217,7 +218,7 @@ class RdbReadAheadTest {
     public void integer(RdbEntry entry, long value) {}
   }
 
-  /** Gives a few bytes at a time, and then ends or fails. */
+  /** A channel that returns a few bytes per read, followed by EOF or a failure. */
   private static final class Pieces implements ReadableByteChannel {
     private final ByteBuffer bytes;
     private final int piece;

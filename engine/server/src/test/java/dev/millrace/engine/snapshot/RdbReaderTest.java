@@ -218,7 +218,7 @@ class RdbReaderTest {
     int refused = 0;
     for (int cycle = 0; cycle < Damage.CYCLES; cycle++) {
       byte[] damaged = Damage.some(random, file);
-      // Half the time the checksum is made to agree, so that damage is met by the parser alone.
+      // Zero the checksum in half of the cycles, so that only the parser can detect the corruption.
       if (cycle % 2 == 0 && damaged.length > 8) {
         Arrays.fill(damaged, damaged.length - 8, damaged.length, (byte) 0);
       }
@@ -276,7 +276,7 @@ class RdbReaderTest {
     return RdbImage.write(keys, true);
   }
 
-  /** A source that gives few bytes at a time. */
+  /** A stream that returns a few bytes per read. */
   private static final class Trickle extends ByteArrayInputStream {
     private final int piece;
 
@@ -291,7 +291,7 @@ class RdbReaderTest {
     }
   }
 
-  /** A channel that gives a few bytes at a time. */
+  /** A channel that returns a few bytes per read. */
   private static final class ShortReads implements ReadableByteChannel {
     private final ByteBuffer bytes;
     private final int piece;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Redis 7.0 as the judge of both directions. */
+/** Tests RDB compatibility with Redis 7.0 in both directions. */
 @Tag("server")
 class RdbWithRedisTest {
   private static final String REPLICATION_ID = "0123456789abcdef0123456789abcdef01234567";

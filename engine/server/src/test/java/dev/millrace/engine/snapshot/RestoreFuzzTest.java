@@ -15,26 +15,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Damaged payloads under correct checksums, in checked memory: each is refused, or makes a value
- * that every command can work with, that can be dumped, and whose dump can be restored. For a long
- * run {@code -Dmillrace.fuzz=10000000}, with other damage by {@code -Dmillrace.fuzz.seed=N}.
+ * Fuzzes RESTORE in checked memory with corrupt payloads that have valid checksums. Each payload
+ * must be rejected, or yield a value that works with all commands and survives DUMP and RESTORE.
+ * Use {@code -Dmillrace.fuzz=10000000} for a long run and {@code -Dmillrace.fuzz.seed=N} for other
+ * mutations.
  */
 @Tag("server")
 class RestoreFuzzTest {
   private static final long CYCLES = Long.getLong("millrace.fuzz", 20_000);
   private static final long SEED = Long.getLong("millrace.fuzz.seed", 1717);
 
-  /** After so many cycles everything is deleted, and no memory may be left. */
+  /** The number of cycles between leak checks, which flush all keys. */
   private static final int ROUND = 2_000;
 
-  /** Payloads beyond this size are tried less often: the same damage takes longer in them. */
+  /** Payloads larger than this are chosen less often, because they are slower to test. */
   private static final int LARGE = 1_000;
 
   private static final int LARGE_SELDOM = 8;
 
   private static final int FREE_BYTES = 256 << 10;
 
-  /** An LZF string is up to 88 times its bytes, and what is made of it larger again. */
+  /**
+   * Allowed memory per payload byte: LZF expands up to 88 times, and the in-memory value is larger
+   * still.
+   */
   private static final int BYTES_PER_BYTE = 4096;
 
   private static final int STREAM = 19;
@@ -195,15 +199,15 @@ class RestoreFuzzTest {
 
   private static void empty(CommandRunner runner) {
     runner.wire("FLUSHALL");
-    // The runner notes every effect, and a long run would fill the heap with them.
+    // Discard the effects that the runner records, or a long run would fill the heap.
     var _ = runner.takeStreamArguments();
     while (runner.keyspace().lazyFreeSlice(1_000_000)) {
-      // until nothing waits
+      // drain the lazy-free queue
     }
     assertThat(runner.keyspace().usedBytes()).as("memory is lost").isLessThan(64 << 10);
   }
 
-  /** Payloads of every type and encoding that a server can meet, without their footers. */
+  /** Payloads of every type and encoding, without their footers. */
   private static List<byte[]> corpus() {
     List<byte[]> corpus = new ArrayList<>(OldPayloads.all());
     try (RealRedis redis = RealRedis.start("--list-max-listpack-size", "5")) {
@@ -224,7 +228,7 @@ class RestoreFuzzTest {
         byte[] body = Arrays.copyOf(dump, dump.length - 10);
         corpus.add(body);
         if (body[0] == STREAM) {
-          // Without groups a stream of later versions has the same bytes.
+          // A stream without consumer groups has the same bytes in later versions.
           byte[] later = body.clone();
           later[0] = STREAM_OF_LATER_VERSIONS;
           corpus.add(later);

@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * A type whose value is a count and a seed, from which all its content follows: saving writes as
- * much of every kind of part as the count says, loading looks whether all of it came back.
+ * A test type whose content is generated from a count and a seed. Saving writes {@code count} items
+ * of every RDB primitive, and loading verifies them.
  */
 final class SampleType implements StoredType, ValueLoader {
   static final int RDB_TYPE = 21;
@@ -43,7 +43,7 @@ final class SampleType implements StoredType, ValueLoader {
     return entry;
   }
 
-  /** What the value is, for comparison. */
+  /** Describes the value, for comparison. */
   static String content(long entry) {
     long at = Entry.inlineAddress(entry);
     return Memory.getLong(at) + " from " + Memory.getLong(at + 8);

@@ -35,9 +35,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A snapshot that saves every value in slices takes turns with random writes, expiry, eviction,
- * lazy freeing and a compaction that moves every block. The oracle is what commands read at the
- * cut. The checked mode reports any use of freed memory, and any leak.
+ * Interleaves a sliced snapshot with random writes, expiry, eviction, lazy freeing and a compaction
+ * that moves every block. The oracle is the data read by commands at the snapshot point. Checked
+ * memory detects use-after-free and leaks.
  */
 @Timeout(300)
 @Tag("server")
@@ -46,7 +46,7 @@ class SlicedSnapshotModelTest {
   private static final long COPIED_BYTES_MAX = 1000;
   private static final int ROUNDS = 4;
 
-  /** Bounds so low that chunks of the main lane are spilled too. */
+  /** Limits low enough that main-lane chunks also spill to disk. */
   private static final Options TIGHT = new Options(true, true, CHUNK, 4L * CHUNK);
 
   @TempDir Path directory;
@@ -172,14 +172,17 @@ class SlicedSnapshotModelTest {
     return runner.wire(arguments.toArray());
   }
 
-  /** One dataset, and all that changes it. */
+  /** A dataset with the workload and background tasks that modify it. */
   private final class Run implements AutoCloseable {
     final CommandRunner live;
     private final SplittableRandom random;
     private final SlicedValueCommands commands;
     private final Compaction compaction;
 
-    /** Redis 7.0 loads no expiring fields, and has a clock of its own. */
+    /**
+     * Pass {@code beyondRedis70 = false} for snapshots that Redis 7.0 must load: it has no field
+     * expiry, and uses its own clock.
+     */
     Run(long seed, boolean beyondRedis70) throws ConfigException {
       assertThat(Memory.CHECKED).isTrue();
 

@@ -4,9 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/**
- * Random writes to a few values of every type, which reach every way in which a value can change.
- */
+/** Generates random writes to a few values of every type, covering every kind of mutation. */
 final class SlicedValueCommands {
   /** The first letters of the keys: string, list, hash, expiring hash, set, sorted set, stream. */
   static final String KINDS = "vlheszx";
@@ -19,13 +17,13 @@ final class SlicedValueCommands {
   private final boolean expiresFields;
   private long lastId;
 
-  /** Redis 7.0 cannot load what {@code expiresFields} makes. */
+  /** With {@code expiresFields}, the resulting dataset cannot be loaded by Redis 7.0. */
   SlicedValueCommands(SplittableRandom random, boolean expiresFields) {
     this.random = random;
     this.expiresFields = expiresFields;
   }
 
-  /** Makes every key a value of many parts again. */
+  /** Returns commands that grow every key back to a multi-slice value. */
   List<List<Object>> refill() {
     List<List<Object>> all = new ArrayList<>();
     for (int i = 0; i < KEYS_PER_KIND; i++) {
@@ -87,7 +85,10 @@ final class SlicedValueCommands {
     return id(Math.max(1, lastId - random.nextInt(KEYS_PER_KIND * MEMBERS)));
   }
 
-  /** Mostly short; sometimes too long for a node of a list, and spanning pages of a string. */
+  /**
+   * Returns a value that is usually short, but sometimes exceeds a list node and spans several
+   * pages of a string.
+   */
   private String value() {
     return random.nextInt(10) + "x".repeat(random.nextInt(random.nextInt(12) == 0 ? 12_000 : 30));
   }

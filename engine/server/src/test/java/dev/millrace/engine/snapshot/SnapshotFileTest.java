@@ -126,7 +126,7 @@ class SnapshotFileTest {
     SnapshotChannel channel = start(SnapshotStore.FILES, atMost(64 << 10));
     byte[] value = Bytes.noise(new SplittableRandom(107), 10_000);
     long began = System.nanoTime();
-    // At the rate this would take a minute.
+    // This would take a minute if the rate limit applied.
     for (int i = 0; i < 400; i++) {
       assertThat(put(channel, 0, "key" + i, -1, value)).as("entry %d", i).isTrue();
       while (channel.isCongested()) {
@@ -154,8 +154,7 @@ class SnapshotFileTest {
     Set<List<Boolean>> stages = new LinkedHashSet<>();
     int keys = 60 * CHUNK / value.length;
     for (int i = 0; i < keys; i++) {
-      // The snapshot thread may give a chunk back between two of these reads, until the store
-      // blocks it.
+      // Until the store blocks it, the snapshot thread may release a chunk between these reads.
       long inFlight = channel.inFlightBytes();
       List<Boolean> stage = List.of(!channel.hasRoom(), channel.isCrowded(), channel.isCongested());
       if (inFlight == channel.inFlightBytes()) {
@@ -326,7 +325,7 @@ class SnapshotFileTest {
     }
   }
 
-  /** Writes only once it is released. */
+  /** Blocks writes until the latch is released. */
   private record SlowStore(CountDownLatch release) implements SnapshotStore {
     @Override
     public Target create(Path path) throws IOException {
@@ -384,7 +383,7 @@ class SnapshotFileTest {
     }
   }
 
-  /** Counts what a crash of the machine could lose. */
+  /** Tracks the number of bytes written but not yet fsynced. */
   private static final class CountingStore implements SnapshotStore {
     volatile long unforced;
     volatile long unforcedMax;

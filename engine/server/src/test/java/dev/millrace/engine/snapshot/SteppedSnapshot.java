@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** A snapshot into a file, whose walk a test advances one short step at a time. */
+/** A snapshot to a file that the test advances one small step at a time. */
 final class SteppedSnapshot {
   final SnapshotChannel channel;
   private final CompletableFuture<SnapshotOutcome> ended = new CompletableFuture<>();
@@ -20,7 +20,7 @@ final class SteppedSnapshot {
   private final SnapshotWalk walk;
   private long ticks;
 
-  /** Makes the cut; values of more than {@code copiedBytesMax} are saved in slices. */
+  /** Starts the snapshot. Values larger than {@code copiedBytesMax} are saved in slices. */
   SteppedSnapshot(Keyspace keyspace, Path path, long copiedBytesMax, SnapshotFile.Options options) {
     this.path = path;
     List<SnapshotFile.DatabaseSize> sizes = new ArrayList<>();
@@ -42,7 +42,10 @@ final class SteppedSnapshot {
     walk = keyspace.startWalk(entries);
   }
 
-  /** One step, after waiting for room so that a seed decides everything; whether more remains. */
+  /**
+   * Advances one step and returns whether work remains. Waits for channel space first, to keep the
+   * run deterministic.
+   */
   boolean advance() {
     while (!channel.hasRoom()) {
       assertThat(channel.hasFailed()).isFalse();

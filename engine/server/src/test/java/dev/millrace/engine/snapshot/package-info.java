@@ -1,4 +1,4 @@
-/** Tests of the RDB format, with a real redis-server as the judge. */
+/** Tests of the RDB format, with a real redis-server as the oracle. */
 @NullMarked
 package dev.millrace.engine.snapshot;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a start does with the temporary files that it finds. */
+/** Tests the cleanup of leftover temporary files at startup. */
 @Timeout(60)
 @Tag("server")
 class LeftoverFilesTest {

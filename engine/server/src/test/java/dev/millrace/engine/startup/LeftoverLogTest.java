@@ -22,7 +22,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which of a log and an RDB file a start takes where nothing is said of appendonly. */
+/**
+ * Tests whether startup loads the AOF or the RDB file when {@code appendonly} is not configured.
+ */
 class LeftoverLogTest {
   private static final long LOGGED = 1_700_000_000;
   private static final String FOREIGN = "f".repeat(40);
@@ -45,7 +47,9 @@ class LeftoverLogTest {
     Files.setLastModifiedTime(file, FileTime.from(LOGGED, TimeUnit.SECONDS));
   }
 
-  /** An RDB file of no keys, which says of itself when it was saved, and where in which history. */
+  /**
+   * Writes an empty RDB file with the given save time, replication ID and offset in its aux fields.
+   */
   private void rdb(long savedSeconds, String id, long offset) throws IOException {
     ByteArrayOutputStream rdb = new ByteArrayOutputStream();
     rdb.writeBytes("REDIS0010".getBytes(StandardCharsets.US_ASCII));
@@ -84,7 +88,7 @@ class LeftoverLogTest {
   @Test
   void aLogThatIsNewerOrNamedShouldBeTaken() throws Exception {
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
-    // As of when it is counts, not when somebody copied it there.
+    // The save time inside the RDB counts, not the file's modification time.
     rdb(LOGGED, FOREIGN, 14);
     LeftoverLog.putAside(Environment.SYSTEM, configured());
     rdb(LOGGED + 1000, FOREIGN, 14);
@@ -103,11 +107,11 @@ class LeftoverLogTest {
     rdb(later, id.toString(), 0);
     LeftoverLog.putAside(Environment.SYSTEM, config);
     assertThat(kept()).contains("appendonlydir");
-    // Further on than the log is: it was saved without it.
+    // The RDB's offset is ahead of the AOF, so it was saved while the AOF was off.
     rdb(later, id.toString(), 1);
     LeftoverLog.putAside(Environment.SYSTEM, config);
     assertThat(kept()).doesNotContain("appendonlydir");
-    // And without an RDB file there is nothing to decide.
+    // Without an RDB file, the AOF is always kept.
     Files.delete(directory.resolve("dump.rdb"));
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
     LeftoverLog.putAside(Environment.SYSTEM, config);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients get while a server loads what it found at its start. */
+/** Tests the replies to clients while the server loads its dataset at startup. */
 @Tag("server")
 class LoadingAtStartTest {
   private static final int KEYS = 200;
@@ -96,7 +96,7 @@ class LoadingAtStartTest {
       }
       assertThat(client.wire("DEBUG", "RELOAD", "NOSAVE")).contains("is being loaded");
       assertThat(client.text("CONFIG", "SET", "maxmemory", "1")).isEqualTo("OK");
-      // Not even beside one that may be set.
+      // appendonly is rejected even when combined with a directive that is allowed while loading.
       assertThat(client.wire("CONFIG", "SET", "maxmemory", "2", "appendonly", "no"))
           .startsWith("-LOADING");
       assertThat(client.text("CONFIG", "GET", "maxmemory")).contains("1");
@@ -118,7 +118,7 @@ class LoadingAtStartTest {
     }
   }
 
-  /** A server whose start takes a while. */
+  /** A server that loads its dataset slowly. */
   private final class Starting {
     final Server server;
     final CompletableFuture<Void> started;

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A start on the append-only log that a redis-server has left. */
+/** Tests startup from an AOF written by redis-server. */
 @Timeout(120)
 @Tag("server")
 class RedisLogTest {
@@ -55,7 +55,7 @@ class RedisLogTest {
     originalDigest = redisLogs(original);
   }
 
-  /** What a server with the settings there are by default has left. */
+  /** Copies the AOF that redis-server wrote with default settings. */
   private void useOriginal() throws IOException {
     copy(original.resolve("appendonlydir"), directory.resolve("appendonlydir"));
   }
@@ -138,7 +138,7 @@ class RedisLogTest {
             throw new UncheckedIOException(e);
           }
         });
-    // The base is being written.
+    // Simulate a crash while the base is being written.
     await().until(() -> find(".*import") != null && contents(made()).size() > 2);
     assertThat(started).isNotDone();
     copy(directory.resolve("appendonlydir"), crashed.resolve("appendonlydir"));
@@ -153,7 +153,7 @@ class RedisLogTest {
       assertThat(left).as("the log, and the redis-server's").hasSize(2);
     }
 
-    // Between the two renames.
+    // Simulate a crash between the two renames.
     Path aside = aside("appendonlydir");
     Files.move(
         directory.resolve("appendonlydir"), aside.resolveSibling(aside.getFileName() + ".import"));
@@ -191,7 +191,7 @@ class RedisLogTest {
     if (refusal == null) {
       try (RealRedis redis = RealRedis.startIn(copy, with(arguments, DEBUG));
           InProcessServer server = InProcessServer.start(directory, arguments)) {
-        // What expired without its DEL goes soon after the start, on either.
+        // Both servers delete an expired key whose DEL was lost shortly after startup.
         await().untilAsserted(() -> assertThat(server.digest()).isEqualTo(redis.digest()));
         assertThat(contents(aside("appendonlydir"))).isEqualTo(damaged);
       }
@@ -254,7 +254,10 @@ class RedisLogTest {
     return Stream.concat(Stream.of(some), Stream.of(more)).toArray(String[]::new);
   }
 
-  /** A real server logs all there is to log, with a rewrite in the midst; returns the digest. */
+  /**
+   * Makes redis-server write an AOF with all data types and a rewrite halfway through. Returns the
+   * dataset digest.
+   */
   private static String redisLogs(Path directory, String... arguments) {
     try (RealRedis redis = RealRedis.startIn(directory, with(with(LOGGED, DEBUG), arguments))) {
       RespClient client = redis.client();

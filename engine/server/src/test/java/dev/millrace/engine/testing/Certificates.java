@@ -17,14 +17,14 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An authority made for one test, with the certificates it issues: as files for servers and stock
- * clients, and as sockets for the test itself.
+ * A per-test certificate authority (CA). Provides certificate files for servers and stock clients,
+ * and TLS sockets for the test itself.
  */
 public final class Certificates {
   private final Path directory;
   private final X509Bundle authority;
 
-  /** A new authority; the files go to this directory. */
+  /** Creates a CA that writes its files to {@code directory}. */
   public Certificates(Path directory) throws Exception {
     this.directory = directory;
     this.authority =
@@ -37,7 +37,10 @@ public final class Certificates {
     Files.writeString(authorityFile(), authority.getRootCertificatePEM());
   }
 
-  /** Issues a certificate that ends so many days from now, or has ended. */
+  /**
+   * Issues a certificate that expires in {@code days}; a negative value gives an expired
+   * certificate.
+   */
   public X509Bundle issue(String name, int days) throws Exception {
     Instant now = Instant.now();
     return new CertificateBuilder()
@@ -48,30 +51,30 @@ public final class Certificates {
         .buildIssuedBy(authority);
   }
 
-  /** Writes a certificate and its key, in place of those there were. */
+  /** Writes a certificate and its private key, overwriting existing files. */
   public void write(String name, X509Bundle issued) throws IOException {
     Files.writeString(certificateFile(name), issued.getCertificatePEM());
     Files.writeString(keyFile(name), issued.getPrivateKeyPEM());
   }
 
-  /** The certificate of the authority. */
+  /** The CA certificate file. */
   public Path authorityFile() {
     return directory.resolve("authority.pem");
   }
 
-  /** A certificate that was written. */
+  /** The certificate file created by {@link #write}. */
   public Path certificateFile(String name) {
     return directory.resolve(name + ".pem");
   }
 
-  /** Its key. */
+  /** The private key file created by {@link #write}. */
   public Path keyFile(String name) {
     return directory.resolve(name + ".key");
   }
 
   /**
-   * Arguments for a server, of Redis too, that serves TLS at this port, with a certificate issued
-   * here.
+   * Returns the arguments that make Millrace or Redis serve TLS on {@code port} with a certificate
+   * from this CA.
    */
   public String[] serving(int port, String... more) throws Exception {
     write("server", issue("server", 10));
@@ -84,9 +87,9 @@ public final class Certificates {
   }
 
   /**
-   * Connects by TLS to a server on this machine whose certificate this authority issued.
+   * Opens a TLS connection to a local server whose certificate this CA issued.
    *
-   * @param shown what the client shows of itself, if anything
+   * @param shown the client certificate, or null for none
    */
   public SSLSocket connect(int port, @Nullable X509Bundle shown) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");

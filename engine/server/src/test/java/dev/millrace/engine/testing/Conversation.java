@@ -9,14 +9,13 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Several clients talking to Millrace and to redis-server at once. After each command everything
- * that any of the clients received, asked for or not, must be the same to the byte on both sides;
- * times and addresses in MONITOR lines are left out.
+ * Runs several clients against both Millrace and redis-server. After each command, the replies and
+ * push messages of every client must be byte-identical on both servers, except for timestamps and
+ * addresses in MONITOR lines.
  *
- * <p>A client's messages are known to have come once a PING sent after the command is answered.
- * Inside MULTI that would be queued, so there they are compared when it ends. A client whose
- * command waits ({@link #begin}) is asked after by CLIENT LIST instead, and compared once it does
- * not wait any more.
+ * <p>A PING after each command acts as a fence for a client's messages. Inside MULTI the PING would
+ * be queued, so the comparison waits until the transaction ends. A blocked client ({@link #begin})
+ * is polled with CLIENT LIST instead, and compared once it is unblocked.
  *
  * <p>Owned by: the test's thread.
  */
@@ -57,13 +56,13 @@ public final class Conversation implements AutoCloseable {
     }
   }
 
-  /** Opens one more connection; returns its number. */
+  /** Opens another connection to each server and returns the client's index. */
   public int connect() {
     talkers.add(new Talker(RespClient.connect(ours.port()), RespClient.connect(real.port())));
     return talkers.size() - 1;
   }
 
-  /** Closes a connection on both sides, and waits until both servers know. */
+  /** Closes a client's connections and waits until both servers have noticed. */
   public void disconnect(int client) {
     Talker talker = talkers.get(client);
     long before = talkers.stream().filter(each -> !each.gone).count();
@@ -75,7 +74,7 @@ public final class Conversation implements AutoCloseable {
   }
 
   private static void awaitClients(Peer peer, long before) {
-    // The connection that asks counts as well.
+    // The list also includes the connection that runs CLIENT LIST.
     for (int i = 0; i < 10_000; i++) {
       if (peer.client().text("CLIENT", "LIST").split("\n").length <= before) {
         return;
@@ -84,7 +83,7 @@ public final class Conversation implements AutoCloseable {
     throw new IllegalStateException("the server does not notice that a client is gone");
   }
 
-  /** Our server, for what is not compared. */
+  /** The Millrace server, for commands that are not compared. */
   public InProcessServer ours() {
     return ours;
   }
@@ -94,12 +93,12 @@ public final class Conversation implements AutoCloseable {
     return real;
   }
 
-  /** A client's number on our server. */
+  /** The client's CLIENT ID on Millrace. */
   public String ourId(int client) {
     return talkers.get(client).ourId;
   }
 
-  /** A client's number on the stock server. */
+  /** The client's CLIENT ID on the stock server. */
   public String realId(int client) {
     return talkers.get(client).realId;
   }
@@ -115,8 +114,8 @@ public final class Conversation implements AutoCloseable {
   }
 
   /**
-   * Each line: a client's number, a blank, and a command whose words are divided by bars. Where an
-   * asterisk follows the number, the command may wait.
+   * Runs a script. Each line has a client index, a space, and a command with {@code |} between
+   * arguments. An asterisk after the index marks a command that may block.
    */
   public void play(String script) {
     for (String line : script.strip().split("\n")) {
@@ -133,7 +132,7 @@ public final class Conversation implements AutoCloseable {
     }
   }
 
-  /** One client says a command that may wait. What others say goes on meanwhile. */
+  /** Sends a command that may block. Other clients can run commands in the meantime. */
   public void begin(int client, Object... command) {
     Talker talker = talkers.get(client);
     talker.ours.send(command);
@@ -144,12 +143,12 @@ public final class Conversation implements AutoCloseable {
     compareWaiting(client + " " + Arrays.toString(command));
   }
 
-  /** Whether a client's command waits, on both sides. */
+  /** Whether the client is blocked on both servers. */
   public boolean waits(int client) {
     return talkers.get(client).waits;
   }
 
-  /** Goes on once a client's command does not wait any more, on both sides: its time is over. */
+  /** Waits until the client's blocking command has timed out on both servers. */
   public void awaitEnd(int client) {
     Talker talker = talkers.get(client);
     while (isBlocked(ours, talker.ourId) || isBlocked(real, talker.realId)) {
@@ -189,9 +188,9 @@ public final class Conversation implements AutoCloseable {
   }
 
   /**
-   * One client says one command to both.
+   * Sends a command to both servers and compares the output of all clients.
    *
-   * @return what it was answered, and whatever else came to it, by our server
+   * @return Millrace's reply and any other messages it sent to this client
    */
   public String say(int client, Object... command) {
     Talker talker = talkers.get(client);
@@ -212,7 +211,7 @@ public final class Conversation implements AutoCloseable {
       talker.inMulti = false;
     }
     String shown = client + " " + Arrays.toString(command);
-    // The one who spoke first, for that is where a difference begins.
+    // Compare the sender first, because a mismatch originates there.
     for (int next = 0; next < talkers.size(); next++) {
       int i = (client + next) % talkers.size();
       Talker each = talkers.get(i);
@@ -234,7 +233,10 @@ public final class Conversation implements AutoCloseable {
     return our.toString();
   }
 
-  /** What shows that the command has run: inside MULTI that is not any message before. */
+  /**
+   * Reads the reply that shows that the command has run. Inside MULTI, reads past preceding push
+   * messages.
+   */
   private static String answer(RespClient client, boolean inMulti) {
     StringBuilder all = new StringBuilder();
     String next;
@@ -257,7 +259,7 @@ public final class Conversation implements AutoCloseable {
     StringBuilder before = new StringBuilder();
     while (true) {
       String next = client.readWire();
-      // A client that has not authenticated is told so instead.
+      // An unauthenticated client gets NOAUTH instead.
       boolean isAnswer = next.contains(fence) && !next.startsWith("+1");
       if (isAnswer || next.startsWith("-NOAUTH")) {
         return before.toString();

@@ -21,18 +21,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Millrace server inside the test's JVM, for tests that need no process: it starts in a fraction
- * of the time, and checked memory reports at its end whatever it leaked.
+ * A Millrace server inside the test's JVM. It starts much faster than a separate process, and
+ * checked memory reports its leaks at shutdown.
  *
- * <p>A {@link LiveServer} is for what this cannot: to be killed or paused, and to be asked what it
- * printed or what the system says of its process.
+ * <p>Use {@link LiveServer} to kill or pause a server, or to inspect its output or OS process.
  *
  * <p>Owned by: the test's thread.
  */
 public final class InProcessServer implements Peer, AutoCloseable {
   /**
-   * Test servers reply as Debian's Redis does, which most tests compare them with. A test of later
-   * behaviour passes its own {@code --redis-version}.
+   * Test servers emulate Debian's Redis version, which most tests compare against. Tests of newer
+   * behaviour pass their own {@code --redis-version}.
    */
   static final List<String> AS_DEBIAN_REDIS = List.of("--redis-version", "7.0");
 
@@ -59,12 +58,12 @@ public final class InProcessServer implements Peer, AutoCloseable {
     return started(new InProcessServer(null, ServerParts::found, arguments));
   }
 
-  /** Starts a server in this directory, on a free port, with the parts on the class path. */
+  /** Starts a server in this directory, on a free port, with the plugins on the class path. */
   public static InProcessServer start(Path directory, String... arguments) {
     return started(new InProcessServer(directory, ServerParts::found, arguments));
   }
 
-  /** Starts one with these parts. */
+  /** Starts a server with the given plugins. */
   public static InProcessServer start(Path directory, ServerParts parts, String... arguments) {
     return started(new InProcessServer(directory, () -> parts, arguments));
   }
@@ -80,9 +79,9 @@ public final class InProcessServer implements Peer, AutoCloseable {
   }
 
   /**
-   * Starts the server again, on the same directory and port and with the same arguments.
+   * Restarts the server with the same directory, port and arguments.
    *
-   * @param more arguments of this start only
+   * @param more additional arguments for this start only
    */
   public void restart(String... more) {
     if (server != null) {
@@ -116,7 +115,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
     }
   }
 
-  /** A server as {@link #start} starts it, not started yet. */
+  /** Creates a server configured as by {@link #start}, without starting it. */
   public static Server prepare(Path directory, int port, Runnable onFatal, String... arguments)
       throws IOException {
     return prepare(directory, port, ServerParts.found(), onFatal, () -> {}, arguments);
@@ -156,12 +155,12 @@ public final class InProcessServer implements Peer, AutoCloseable {
     return directory;
   }
 
-  /** The directory of the log. */
+  /** The AOF directory. */
   public Path logDirectory() {
     return directory.resolve("appendonlydir");
   }
 
-  /** A connection shared by the test, opened at the first call after a start. */
+  /** A shared connection, opened lazily after each start. */
   @Override
   public RespClient client() {
     return clients.isEmpty() ? connect() : clients.getFirst();
@@ -174,7 +173,10 @@ public final class InProcessServer implements Peer, AutoCloseable {
     return client;
   }
 
-  /** Stops the server as SIGTERM does; fails when it goes on, or a thread of it had died. */
+  /**
+   * Stops the server as SIGTERM does. Fails if the server refuses to stop or one of its threads has
+   * died.
+   */
   public void stop() {
     try {
       if (!end.prepare(Objects.requireNonNull(server, "it does not run"))) {
@@ -206,8 +208,8 @@ public final class InProcessServer implements Peer, AutoCloseable {
   }
 
   /**
-   * Ends the server if it runs, without a wait for replicas, and deletes the directory if it was
-   * made here; fails when a thread of it had died, or a log that stays could not be kept.
+   * Stops the server without waiting for replicas, and deletes its directory if temporary. Fails if
+   * a server thread has died, or if the AOF in a caller-supplied directory could not be flushed.
    */
   @Override
   public void close() {

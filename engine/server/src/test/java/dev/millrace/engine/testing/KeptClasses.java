@@ -19,22 +19,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Has a test's servers start on what the JVM has kept of the classes of an earlier one: a test run
- * starts hundreds, and without it half of its time is the loading of classes.
+ * Starts test servers from an AOT cache. A test run starts hundreds of servers, and would otherwise
+ * spend half its time loading classes.
  *
- * <p>The JVM keeps only what comes from jars, and so there is one only where the module under test
- * is packaged, as it is when {@code mvn verify} tests with servers. Elsewhere they start as ever.
- * What the server's own module has kept serves those that build on it, too.
+ * <p>The JVM caches only classes from jars, so the cache is used only when the module under test is
+ * packaged, as in {@code mvn verify}. Dependent modules reuse the cache of the server module.
  */
 final class KeptClasses {
   private static final Path CLASSES = BuildDirectory.PATH.resolve("classes");
   private static final Path TEST_CLASSES = BuildDirectory.PATH.resolve("test-classes");
   private static final String JAR = ".*\\d(-SNAPSHOT)?[.]jar";
 
-  /** A module without these brings a server nothing. */
+  /** A module without this package contributes no server classes. */
   private static final Path OF_SERVERS = CLASSES.resolve(Path.of("dev", "millrace", "engine"));
 
-  /** What only tests need, by its place in Maven's repository: a server looks into each jar. */
+  /**
+   * Matches the Maven repository paths of test-only jars, which are excluded because a server scans
+   * every jar.
+   */
   private static final Pattern OF_TESTS =
       Pattern.compile(
           "/(junit|archunit|assertj-core|awaitility|jcstress|byte-buddy|jedis|commons-pool2|json|gson"
@@ -45,17 +47,17 @@ final class KeptClasses {
   private KeptClasses() {}
 
   /**
-   * The class path of a server, with what else belongs before it.
+   * Returns the class path and AOT cache options for a server.
    *
    * @param program the JVM and its flags
-   * @param main the server's class
+   * @param main the server's main class
    */
   static List<String> options(List<String> program, String main) {
     String path = System.getProperty("java.class.path");
     try {
       Optional<Path> jar = jarOfThisModule();
       boolean packaged = jar.isPresent() || !Files.isDirectory(OF_SERVERS);
-      // Where the classes under test are no module's of this build, they are in no jar.
+      // Classes under test that are not from a module of this build have no jar.
       if (packaged && path.contains(CLASSES.toString())) {
         return keptFor(ofJars(path, jar), program, main);
       }
@@ -107,7 +109,7 @@ final class KeptClasses {
       }
     }
     Kept own = new Kept(CLASSES.resolveSibling(name).toAbsolutePath());
-    // Tests in other processes wait for who makes it.
+    // Other test processes wait on the lock while one builds the cache.
     try (FileChannel channel =
             FileChannel.open(
                 own.file(".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -119,13 +121,13 @@ final class KeptClasses {
     return own.before(jars);
   }
 
-  /** What is kept, and beside it a list of the jars that it is of. */
+  /** An AOT cache file and the list of jars that it was built from. */
   private record Kept(Path stem) {
     Path file(String ending) {
       return stem.resolveSibling(stem.getFileName() + ending);
     }
 
-    /** The JVM starts without, and says nothing, where a jar is not as it was. */
+    /** Whether the jars are unchanged. The JVM silently ignores a stale cache. */
     boolean isCurrent() throws IOException {
       return Files.exists(file(".jars"))
           && Files.readAllLines(file(".jars")).equals(described(jars()));
@@ -141,7 +143,9 @@ final class KeptClasses {
       return jars.stream().map(jar -> new File(jar).lastModified() + " " + jar).toList();
     }
 
-    /** A class path must begin with the jars that it is of; others may follow. */
+    /**
+     * Returns the JVM options. The class path must start with the cached jars; others may follow.
+     */
     List<String> before(List<String> jars) throws IOException {
       Set<String> all = new LinkedHashSet<>(jars());
       all.addAll(jars);
@@ -160,7 +164,7 @@ final class KeptClasses {
       Path fresh = file(".new");
       List<String> command = new ArrayList<>(program);
       command.add("-XX:AOTCacheOutput=" + fresh);
-      // As ./millrace does: kept profiles have the compilers busy at the start.
+      // As in ./millrace: cached profiles would keep the JIT compiler busy at startup.
       command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTRecordTraining"));
       command.addAll(List.of("-cp", String.join(File.pathSeparator, jars), main));
       command.addAll(List.of("--port", Integer.toString(port), "--dir", directory.toString()));

@@ -4,8 +4,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The later stock servers that the long tier compares with. {@code config/test-programs long}
- * installs them from conda-forge, unless an environment variable names their {@code bin} directory.
+ * Newer Redis and Valkey servers that the long test tier compares against. {@code
+ * config/test-programs long} installs them from conda-forge, unless an environment variable names
+ * their {@code bin} directory.
  */
 public enum LaterPeers {
   REDIS_8("REDIS8", "redis", "8.8.0"),

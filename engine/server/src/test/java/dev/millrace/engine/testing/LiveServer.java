@@ -7,12 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Millrace server as a process of its own, so that a test can kill it at any instant, and start
- * it again on the same directory and port.
+ * A Millrace server in a separate process, so that a test can kill it at any time and restart it on
+ * the same directory and port.
  *
- * <p>The process runs the class path and the JVM flags of the test: assertions and checked memory
- * are on, unless {@link #startLean} or {@link #startFast} leaves them out. Its output is kept in
- * {@code millrace.log} of its directory, over all starts. It dies with the test's JVM.
+ * <p>The process inherits the test's class path and JVM flags, so assertions and checked memory are
+ * on, except with {@link #startLean} and {@link #startFast}. The output of all runs is appended to
+ * {@code millrace.log} in its directory. The process exits with the test's JVM.
  *
  * <pre>{@code
  * try (LiveServer server = LiveServer.start("--appendfsync", "always")) {
@@ -47,18 +47,20 @@ public final class LiveServer extends ProcessPeer {
     return launched(new LiveServer(null, testFlags(), List.of(arguments)));
   }
 
-  /** Starts a server in this directory, which is left as the server leaves it. */
+  /** Starts a server in this directory, which is not deleted on close. */
   public static LiveServer startIn(Path directory, String... arguments) {
     return launched(new LiveServer(directory, testFlags(), List.of(arguments)));
   }
 
-  /** Starts a server in a new directory without what checks it, for tests that take long. */
+  /**
+   * Starts a server in a new directory without assertions or memory checks, for long-running tests.
+   */
   public static LiveServer startLean(String... arguments) {
     return launched(new LiveServer(null, leanFlags(), List.of(arguments)));
   }
 
   /**
-   * Starts a lean server in a new directory that optimises as users' do, for tests that measure.
+   * Starts a lean server in a new directory with production JIT settings, for performance tests.
    */
   public static LiveServer startFast(String... arguments) {
     List<String> flags =
@@ -70,8 +72,8 @@ public final class LiveServer extends ProcessPeer {
   }
 
   /**
-   * Starts a server in a new directory whose Java heap is wholly resident from the start, so that
-   * whatever the process grows by is outside it.
+   * Starts a server in a new directory with a fixed, pre-touched Java heap, so that any RSS growth
+   * is off-heap.
    */
   public static LiveServer startWithResidentHeap(int heapMegabytes, String... arguments) {
     List<String> flags = new ArrayList<>(testFlags());
@@ -80,7 +82,7 @@ public final class LiveServer extends ProcessPeer {
     return launched(new LiveServer(null, flags, List.of(arguments)));
   }
 
-  /** Starts a server in a new directory that finds hosts in this file, and nowhere else. */
+  /** Starts a server in a new directory that resolves host names only from the given hosts file. */
   public static LiveServer startWithHosts(Path hosts, String... arguments) {
     List<String> flags = new ArrayList<>(testFlags());
     flags.add("-Djdk.net.hosts.file=" + hosts);
@@ -88,9 +90,9 @@ public final class LiveServer extends ProcessPeer {
   }
 
   /**
-   * Starts a server that is expected to refuse: returns what it printed.
+   * Starts a server that is expected to fail at startup, and returns its output.
    *
-   * @throws IllegalStateException when it starts after all, or ends without an error
+   * @throws IllegalStateException if it starts or exits with status 0
    */
   public static String refusal(Path directory, String... arguments) {
     try (LiveServer server = new LiveServer(directory, testFlags(), List.of(arguments))) {
@@ -98,12 +100,12 @@ public final class LiveServer extends ProcessPeer {
     }
   }
 
-  /** The directory of the log. */
+  /** The AOF directory. */
   public Path logDirectory() {
     return directory().resolve("appendonlydir");
   }
 
-  /** Stops the server by its command SHUTDOWN, and waits until it has. */
+  /** Sends SHUTDOWN and waits for the server to exit. */
   public void shutdown() {
     try (RespClient last = RespClient.connect(port())) {
       last.send("SHUTDOWN");
@@ -112,9 +114,9 @@ public final class LiveServer extends ProcessPeer {
   }
 
   /**
-   * Starts the server again, on the same directory and port and with the same arguments.
+   * Restarts the server with the same directory, port and arguments.
    *
-   * @param more arguments of this start only
+   * @param more additional arguments for this start only
    */
   public void restart(String... more) {
     if (isAlive()) {
@@ -145,12 +147,15 @@ public final class LiveServer extends ProcessPeer {
     launch(command);
   }
 
-  /** What runs a server, or a Sentinel, as the test's own JVM would; its arguments follow. */
+  /**
+   * The command line that runs a server or Sentinel with the test's JVM flags. The caller appends
+   * the arguments.
+   */
   public static List<String> program() {
     return program(testFlags());
   }
 
-  /** The class path of a server, with what its JVM needs to start soon on it. */
+  /** The class path and AOT cache options of a server. */
   public static List<String> classPath() {
     return CLASS_PATH;
   }
@@ -170,11 +175,11 @@ public final class LiveServer extends ProcessPeer {
     return program;
   }
 
-  /** What the test's own JVM was started with, but for what only it can have. */
+  /** The flags of the test's JVM, without Java and native agents. */
   private static List<String> testFlags() {
     List<String> flags = new ArrayList<>(ManagementFactory.getRuntimeMXBean().getInputArguments());
     flags.removeIf(flag -> flag.startsWith("-javaagent") || flag.startsWith("-agentlib"));
-    // Most of these servers end before compiled code pays.
+    // Most test servers exit before JIT compilation pays off.
     flags.add("-XX:CompileThresholdScaling=5");
     return flags;
   }

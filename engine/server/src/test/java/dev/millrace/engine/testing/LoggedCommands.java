@@ -7,16 +7,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a server's log holds, read while the server runs. */
+/** Reads the commands in a running server's AOF. */
 public final class LoggedCommands {
   private LoggedCommands() {}
 
-  /** The words of our log's commands, without their lengths, once {@code marker} has come. */
+  /**
+   * Waits until Millrace's AOF contains {@code marker}, and returns its lines without the bulk
+   * length prefixes.
+   */
   public static List<String> ours(Path directory, String marker) throws IOException {
     return await(directory.resolve("appendonlydir"), "stream-", marker);
   }
 
-  /** As {@link #ours}, of redis-server's log. */
+  /** Like {@link #ours}, for the AOF of redis-server. */
   public static List<String> real(RealRedis redis, String marker) throws IOException {
     return await(redis.directory().resolve("appendonlydir"), "appendonly.aof.1.incr", marker);
   }

@@ -26,12 +26,12 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Runs the methods of a test class in a second JVM whose only network is its own loopback, so that
- * nothing that they start can reach another address. All that this JVM starts ends with it, after
- * the class's last test. It inherits no {@code AWS_*} or proxy variables, and {@code HOME} is a
- * scratch directory. The JVM is root there, and has mounts of its own.
+ * Runs the methods of a test class in a second JVM, inside a network namespace with only loopback,
+ * so that they cannot reach other hosts. That JVM and all its child processes exit after the
+ * class's last test. It runs as root in its own mount namespace, inherits no {@code AWS_*} or proxy
+ * variables, and uses a scratch directory as {@code HOME}.
  *
- * <p>The methods cannot have parameters. Constructors run in both JVMs, so start things in
+ * <p>The methods cannot have parameters. Constructors run in both JVMs, so start resources in
  * {@code @BeforeEach}.
  */
 public final class NetworkNamespace implements InvocationInterceptor {
@@ -105,7 +105,7 @@ public final class NetworkNamespace implements InvocationInterceptor {
     return Files.createTempDirectory(Path.of(System.getenv("HOME")), "test");
   }
 
-  /** The command that runs a main class as this JVM runs. */
+  /** The command line that runs a main class with this JVM's flags and class path. */
   public static List<String> java(Class<?> main) {
     List<String> command =
         new ArrayList<>(

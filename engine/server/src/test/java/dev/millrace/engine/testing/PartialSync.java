@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One PSYNC over a bare socket: the stream from an offset on, read as far as the test likes and
- * then let go of at exactly that byte, as a link does that breaks.
+ * A PSYNC over a raw socket. The test reads any amount of the stream and then disconnects at
+ * exactly that byte, like a broken link.
  *
  * <p>Owned by: the test's thread.
  */
@@ -26,19 +26,21 @@ public final class PartialSync implements AutoCloseable {
   private final String answer;
 
   private PartialSync(int port, String id, long offset) throws IOException {
-    // Small, so that the server is in the midst of sending whenever the link breaks.
+    // A small buffer, so that the server is still sending when the link breaks.
     socket.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
     socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
     socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     in = new BufferedInputStream(socket.getInputStream(), RECEIVE_BUFFER_BYTES);
     send("REPLCONF capa psync2\r\n");
     line();
-    // On the wire an offset is that of the next byte, counted from 1.
+    // PSYNC takes the 1-based offset of the next byte.
     send("PSYNC " + id + " " + (offset + 1) + "\r\n");
     answer = line();
   }
 
-  /** Asks for the stream of this history after its first {@code offset} bytes. */
+  /**
+   * Requests the stream with this replication ID, starting after its first {@code offset} bytes.
+   */
   public static PartialSync ask(int port, String id, long offset) {
     try {
       return new PartialSync(port, id, offset);
@@ -47,7 +49,7 @@ public final class PartialSync implements AutoCloseable {
     }
   }
 
-  /** What the master answered: {@code +CONTINUE …} or another line. */
+  /** The master's reply to PSYNC, such as {@code +CONTINUE …}. */
   public String answer() {
     return answer;
   }

@@ -3,7 +3,7 @@ package dev.millrace.engine.testing;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A server a test talks to, Millrace or Redis: what both are asked in the same way. */
+/** The operations common to Millrace and Redis test servers. */
 public interface Peer {
   /** The TCP port on 127.0.0.1. */
   int port();
@@ -11,12 +11,12 @@ public interface Peer {
   /** A connection shared by the test. */
   RespClient client();
 
-  /** What the server has printed; nothing where that is this process's own output. */
+  /** The server's output; empty for an in-process server. */
   default String log() {
     return "";
   }
 
-  /** Tells the server to follow another one on this machine. */
+  /** Makes the server a replica of the local server on {@code masterPort}. */
   default void follow(int masterPort) {
     String reply = client().text("REPLICAOF", "127.0.0.1", Integer.toString(masterPort));
     if (!reply.startsWith("OK")) {
@@ -36,7 +36,7 @@ public interface Peer {
     return fields;
   }
 
-  /** One field out of INFO, which must be there. */
+  /** Returns an INFO field, and fails if it is missing. */
   default String infoField(String section, String field) {
     String value = info(section).get(field);
     if (value == null) {
@@ -45,7 +45,7 @@ public interface Peer {
     return value;
   }
 
-  /** One number out of INFO. */
+  /** Returns a numeric INFO field. */
   default long infoNumber(String section, String field) {
     return Long.parseLong(infoField(section, field));
   }
@@ -55,7 +55,7 @@ public interface Peer {
     return infoNumber("replication", "master_repl_offset");
   }
 
-  /** DEBUG DIGEST: one number for the whole dataset, the same on every server that holds it. */
+  /** The DEBUG DIGEST of the dataset, which is equal on all servers with the same data. */
   default String digest() {
     return client().text("DEBUG", "DIGEST");
   }

@@ -11,8 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server of a test as a process of its own, ours or the real one, with the clients the test has
- * of it.
+ * A Millrace or Redis test server in a child process, with the test's connections to it.
  *
  * <p>Owned by: the test's thread.
  */
@@ -25,9 +24,9 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
   private @Nullable ServerProcess server;
 
   /**
-   * One that does not run yet.
+   * Creates a server without starting it.
    *
-   * @param directory where it keeps its files; null for a new one, which {@link #close} deletes
+   * @param directory the data directory, or null for a temporary one that {@link #close} deletes
    */
   ProcessPeer(String name, @Nullable Path directory) {
     this.name = name;
@@ -51,12 +50,11 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
     return running().process().pid();
   }
 
-  /** True while the process is there. */
   public boolean isAlive() {
     return server != null && server.process().isAlive();
   }
 
-  /** A connection shared by the test, opened at the first call after a start. */
+  /** A shared connection, opened lazily after each start. */
   @Override
   public RespClient client() {
     return clients.isEmpty() ? connect() : clients.getFirst();
@@ -69,7 +67,7 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
     return client;
   }
 
-  /** What the server has printed over all its starts. */
+  /** The server's output from all runs. */
   @Override
   public String log() {
     try {
@@ -84,9 +82,9 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
   }
 
   /**
-   * Starts it and waits until it answers.
+   * Starts the server and waits until it responds.
    *
-   * @throws IllegalStateException when it does not: says what it printed
+   * @throws IllegalStateException with the server's output, if it does not respond
    */
   final void launch(List<String> command) {
     try {
@@ -100,24 +98,24 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
     }
   }
 
-  /** Kills the server at once (SIGKILL) and waits until it is gone. */
+  /** Sends SIGKILL and waits for the process to exit. */
   public void kill() {
     running().close();
     forget();
   }
 
-  /** Asks the server to stop by SIGTERM. */
+  /** Sends SIGTERM. */
   public void terminate() {
     running().process().destroy();
   }
 
-  /** Asks the server to stop by SIGTERM, and waits until it has. */
+  /** Sends SIGTERM and waits for the process to exit. */
   public void stop() {
     terminate();
     awaitEnd();
   }
 
-  /** Waits until it has stopped, as it was told to. */
+  /** Waits for the process to exit after a shutdown request. */
   public void awaitEnd() {
     ServerProcess stopping = running();
     boolean stopped = stopping.awaitEnd();
@@ -127,7 +125,7 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
     }
   }
 
-  /** The same, and returns its exit status. */
+  /** Waits for the process to exit and returns its exit status. */
   public int awaitExitStatus() {
     ServerProcess stopping = running();
     awaitEnd();
@@ -147,7 +145,7 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
     return server;
   }
 
-  /** Kills the server, and deletes the directory if it was made here. */
+  /** Kills the server, and deletes its directory if temporary. */
   @Override
   public void close() {
     if (server != null) {

@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A program run to its end by a test.
+ * The result of running an external program.
  *
- * @param status its exit status
- * @param output what it printed, on either stream
+ * @param status the exit status
+ * @param output stdout and stderr combined
  */
 public record Program(int status, String output) {
   private static final int SECONDS_MAX = 180;
@@ -53,7 +53,7 @@ public record Program(int status, String output) {
     }
   }
 
-  /** What it printed; throws when it ended with an error. */
+  /** Returns the output, or throws if the exit status is non-zero. */
   public String outputOfSuccess() {
     if (status != 0) {
       throw new IllegalStateException("the program ended with " + status + ":\n" + output);
@@ -62,9 +62,9 @@ public record Program(int status, String output) {
   }
 
   /**
-   * The path of an executable.
+   * Finds an executable on the PATH.
    *
-   * @throws IllegalStateException when it is missing: says what installs it
+   * @throws IllegalStateException with installation instructions, if it is missing
    */
   public static Path require(String executable) {
     Path path = find(executable);

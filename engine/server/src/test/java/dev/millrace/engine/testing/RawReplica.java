@@ -13,11 +13,10 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A replica of few lines that keeps every byte it is sent: the dataset's RDB, and the stream after
- * it byte for byte. It asks by PSYNC or by the old SYNC, and acknowledges once in a while what it
- * has.
+ * A minimal replica that records every byte it receives: the RDB and the replication stream after
+ * it. It uses PSYNC or the legacy SYNC, and occasionally acknowledges its offset.
  *
- * <p>Threads: its own reads; the test's asks.
+ * <p>Threads: a background thread reads; the test's thread queries the results.
  */
 public final class RawReplica implements AutoCloseable {
   private static final int CONNECT_SECONDS = 60;
@@ -52,14 +51,12 @@ public final class RawReplica implements AutoCloseable {
     reader = Thread.ofPlatform().daemon().name("raw-replica").unstarted(this::read);
   }
 
-  /** Follows the server from a full sync by PSYNC on. */
+  /** Connects with PSYNC and performs a full sync. */
   public static RawReplica psync(int port) {
     return open(port, false);
   }
 
-  /**
-   * Follows the server as replicas before Redis 2.8 did: by SYNC, and without a word afterwards.
-   */
+  /** Connects with SYNC and sends no ACKs, like a replica before Redis 2.8. */
   public static RawReplica sync(int port) {
     return open(port, true);
   }
@@ -74,12 +71,12 @@ public final class RawReplica implements AutoCloseable {
     }
   }
 
-  /** The dataset as it was sent. */
+  /** The RDB received in the full sync. */
   public byte[] rdb() {
     return rdb.clone();
   }
 
-  /** Replication offset of the first stream byte; -1 after SYNC, which does not tell. */
+  /** The replication offset of the first stream byte; -1 after SYNC, which does not report it. */
   public long startOffset() {
     return startOffset;
   }
@@ -122,7 +119,7 @@ public final class RawReplica implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // Closed by the test, or by the server: the test compares what has come.
+      // Closed by the test or the server. The test checks the bytes received so far.
     }
   }
 
@@ -130,13 +127,13 @@ public final class RawReplica implements AutoCloseable {
     return new String(piece, StandardCharsets.ISO_8859_1).endsWith("GETACK\r\n$1\r\n*\r\n");
   }
 
-  /** Tells the master how far this replica is. */
+  /** Sends REPLCONF ACK with the current offset. */
   public void acknowledge() throws IOException {
     String offset = Long.toString(offset());
     send("*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n$" + offset.length() + "\r\n" + offset + "\r\n");
   }
 
-  /** Sends a command that no replica should send, as an inline one. */
+  /** Sends an inline command that a well-behaved replica would not send. */
   public void say(String command) throws IOException {
     send(command + "\r\n");
   }
@@ -145,7 +142,7 @@ public final class RawReplica implements AutoCloseable {
     socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** The next line that is not empty: empty ones only keep the link alive. */
+  /** Reads the next line, skipping empty keepalive lines. */
   private String line() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     while (true) {

@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stock redis-server started for one test, on a free port, in a directory of its own.
+ * A stock redis-server for one test, on a free port and with its own directory.
  *
- * <p>Persistence is off unless the arguments turn it on. The server is the specification Millrace
- * is compared with, so it is never skipped: where it is missing the test fails. The process dies
+ * <p>Persistence is off unless the arguments enable it. Redis is the reference for Millrace's
+ * behaviour, so a test fails rather than being skipped when it is not installed. The process exits
  * with the test's JVM.
  *
  * <pre>{@code
@@ -32,7 +32,7 @@ public final class RealRedis extends ProcessPeer {
     return launch(Program.require("redis-server"), null, arguments);
   }
 
-  /** Starts a server in this directory, which is left as the server leaves it. */
+  /** Starts a server in this directory, which is not deleted on close. */
   public static RealRedis startIn(Path directory, String... arguments) {
     return launch(Program.require("redis-server"), directory, arguments);
   }
@@ -44,7 +44,7 @@ public final class RealRedis extends ProcessPeer {
       command.addAll(List.of(program.toString(), "--port", Integer.toString(redis.port())));
       command.addAll(List.of("--bind", "127.0.0.1", "--dir", redis.directory().toString()));
       command.addAll(List.of("--save", "", "--appendonly", "no"));
-      // By itself it has every replica wait five seconds for others.
+      // By default Redis delays a full sync by five seconds to wait for more replicas.
       command.addAll(List.of("--repl-diskless-sync-delay", "0"));
       command.addAll(List.of(arguments));
       try {
@@ -52,7 +52,7 @@ public final class RealRedis extends ProcessPeer {
         return redis;
       } catch (IllegalStateException e) {
         redis.close();
-        // Another process may take the port between our look and the server's bind.
+        // Another process may take the free port before the server binds it.
         if (attempt == PORT_ATTEMPTS
             || !String.valueOf(e.getMessage()).contains("Address already in use")) {
           throw e;

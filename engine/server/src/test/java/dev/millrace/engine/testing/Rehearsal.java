@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.List;
 
-/** What most tests have a server do, done once, for its classes to be kept. */
+/** The training run for the AOT cache: exercises the features that most tests use. */
 final class Rehearsal {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<String> COMMANDS =
@@ -38,7 +38,10 @@ final class Rehearsal {
 
   private Rehearsal() {}
 
-  /** Has the server at this port answer, be followed by a stock one, and follow that. */
+  /**
+   * Runs commands on the server at this port, then makes it the master and the replica of a stock
+   * Redis in turn.
+   */
   static void of(int port) {
     try (RespClient client = RespClient.connect(port);
         RealRedis redis = RealRedis.start()) {

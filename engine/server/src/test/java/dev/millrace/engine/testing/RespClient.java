@@ -19,12 +19,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking RESP client of few lines, so that tests see exactly what a server sends.
+ * A minimal blocking RESP client that shows tests exactly what a server sends.
  *
- * <p>Arguments are {@code byte[]} (as they are) or anything else (its text in UTF-8). Replies:
- * simple strings are {@link String}, errors {@link RespError}, integers {@link Long}, bulk and
- * verbatim strings {@code byte[]}, arrays, sets and pushes {@link List}, maps a {@link Map} in the
- * order received, doubles {@link Double}, booleans {@link Boolean}, big numbers {@link
+ * <p>{@code byte[]} arguments are sent unchanged, and all others as UTF-8 text. Replies: simple
+ * strings are {@link String}, errors {@link RespError}, integers {@link Long}, bulk and verbatim
+ * strings {@code byte[]}, arrays, sets and pushes {@link List}, maps a {@link Map} in the order
+ * received, doubles {@link Double}, booleans {@link Boolean}, big numbers {@link
  * java.math.BigInteger}, nulls of any kind {@code null}.
  *
  * <p>Owned by: the test's thread.
@@ -44,7 +44,7 @@ public final class RespClient implements AutoCloseable {
     this.out = socket.getOutputStream();
   }
 
-  /** Connects to a server on this machine; every later read fails after 20 seconds of silence. */
+  /** Connects to a local server, with a read timeout of 20 seconds. */
   public static RespClient connect(int port) {
     try {
       return open(port);
@@ -53,7 +53,7 @@ public final class RespClient implements AutoCloseable {
     }
   }
 
-  /** The same, with a socket that receives little that is not read. */
+  /** Connects to a local server with the given socket receive buffer size. */
   public static RespClient connect(int port, int receiveBufferBytes) {
     try {
       return open(port, receiveBufferBytes);
@@ -62,7 +62,7 @@ public final class RespClient implements AutoCloseable {
     }
   }
 
-  /** Talks by a socket that is connected, which the client closes. */
+  /** Wraps a connected socket and takes ownership of it. */
   public static RespClient over(Socket connected) throws IOException {
     connected.setSoTimeout(TIMEOUT_MILLIS);
     return new RespClient(connected);
@@ -108,7 +108,7 @@ public final class RespClient implements AutoCloseable {
     return render(reply);
   }
 
-  /** Sends one command and returns the bytes of its reply as they came, one char per byte. */
+  /** Sends one command and returns the raw reply, one char per byte. */
   public String wire(Object... arguments) {
     send(arguments);
     return readWire();
@@ -150,13 +150,16 @@ public final class RespClient implements AutoCloseable {
     }
   }
 
-  /** Reads the next reply or push and returns its bytes as they came, one char per byte. */
+  /** Reads the next reply or push and returns its raw bytes, one char per byte. */
   public String readWire() {
     read();
     return raw.toString(StandardCharsets.ISO_8859_1);
   }
 
-  /** The next line that is not empty, without its end: a master that is busy sends empty ones. */
+  /**
+   * Reads the next line without its terminator, skipping the empty keepalive lines of a busy
+   * master.
+   */
   public String nextLine() {
     StringBuilder line = new StringBuilder();
     while (true) {
@@ -169,7 +172,7 @@ public final class RespClient implements AutoCloseable {
     }
   }
 
-  /** Reads this many bytes as they come, for streams that are not replies. */
+  /** Reads exactly {@code count} raw bytes, for data that is not a RESP reply. */
   public byte[] readBytes(int count) {
     try {
       raw.reset();
@@ -179,7 +182,7 @@ public final class RespClient implements AutoCloseable {
     }
   }
 
-  /** Whether something has come that was not read yet. */
+  /** Whether unread input is available. */
   public boolean hasInput() {
     try {
       return in.available() > 0;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.testing;
 
 /**
- * An error reply, as a value, so that a test can compare it to the letter.
+ * An error reply as a value, so that tests can compare its exact text.
  *
  * @param text the error line without the leading dash, for example {@code ERR syntax error}
  */

@@ -17,15 +17,15 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * A master that says what the test has written for it: each connection is served by the next of the
- * scripts given, and further ones are closed, as are those that only ask for the position. A script
- * ends when the replica hangs up.
+ * A fake master driven by test scripts. Each connection is served by the next script, which ends
+ * when the replica disconnects. Position probes, and connections for which no script is left, are
+ * closed.
  *
- * <p>Threads: one of its own accepts, one per connection serves; the test's gives scripts and asks
- * what was said.
+ * <p>Threads: one acceptor and one per connection. The test's thread adds scripts and reads the
+ * received commands.
  */
 public final class ScriptedMaster implements AutoCloseable {
-  /** What is said on one connection; what it throws ends the connection. */
+  /** The master's side of one connection. An exception closes the connection. */
   @FunctionalInterface
   public interface Script {
     void serve(Link link) throws IOException, InterruptedException;
@@ -48,14 +48,14 @@ public final class ScriptedMaster implements AutoCloseable {
     }
 
     /**
-     * Answers PING, REPLCONF and HELLO, and refuses INFO; returns what comes then, PSYNC or SYNC,
-     * as one text.
+     * Performs the handshake: replies to PING, REPLCONF and HELLO, and rejects INFO. Returns the
+     * PSYNC or SYNC command that follows.
      */
     public String shakeHands() throws IOException {
       return shakeHands("*2\r\n$6\r\nserver\r\n$5\r\nredis\r\n");
     }
 
-    /** The same, with this reply to HELLO. */
+    /** Performs the handshake with a custom reply to HELLO. */
     public String shakeHands(String hello) throws IOException {
       while (true) {
         String command = command();
@@ -73,7 +73,7 @@ public final class ScriptedMaster implements AutoCloseable {
       }
     }
 
-    /** Whether the first command asks for the master's position. It is not consumed. */
+    /** Peeks at whether the first command is {@code REPLCONF position}. */
     private boolean isProbe() throws IOException {
       in.mark(4096);
       Link ahead = new Link(socket, in, new ArrayList<>());
@@ -82,7 +82,7 @@ public final class ScriptedMaster implements AutoCloseable {
       return isProbe;
     }
 
-    /** The next command, its words with a blank between. */
+    /** Reads the next command, with its arguments joined by spaces. */
     public String command() throws IOException {
       String line = line();
       while (line.isEmpty()) {
@@ -118,24 +118,22 @@ public final class ScriptedMaster implements AutoCloseable {
       return line.toString();
     }
 
-    /** Sends text. */
     public void send(String text) throws IOException {
       send(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Sends bytes. */
     public void send(byte[] bytes) throws IOException {
       socket.getOutputStream().write(bytes);
       socket.getOutputStream().flush();
     }
 
-    /** Sends a dataset as a bulk of its length. */
+    /** Sends an RDB with a bulk length prefix. */
     public void sendDataset(byte[] rdb) throws IOException {
       send("$" + rdb.length + "\r\n");
       send(rdb);
     }
 
-    /** Reads on until the replica hangs up. */
+    /** Reads commands until the replica disconnects. */
     public void stay() throws IOException {
       while (true) {
         command();
@@ -166,7 +164,9 @@ public final class ScriptedMaster implements AutoCloseable {
     }
   }
 
-  /** A full sync: the dataset at an offset of a history, and nothing after it. */
+  /**
+   * A script that serves a full sync with the given replication ID and offset, and then stays idle.
+   */
   public static Script fullSync(String id, long offset, byte[] rdb) {
     return link -> {
       link.shakeHands();
@@ -181,17 +181,17 @@ public final class ScriptedMaster implements AutoCloseable {
     scripts.addAll(List.of(more));
   }
 
-  /** Where it listens, on 127.0.0.1. */
+  /** The listening port on 127.0.0.1. */
   public int port() {
     return listening.getLocalPort();
   }
 
-  /** All commands that came so far. */
+  /** All commands received so far. */
   public List<String> asked() {
     return List.copyOf(asked);
   }
 
-  /** Those of them that ask for the stream. */
+  /** The SYNC and PSYNC commands received so far. */
   public List<String> syncsAsked() {
     return asked().stream().filter(each -> each.contains("SYNC")).toList();
   }

@@ -7,23 +7,23 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What Java has no word for: a process that is stopped, goes on, or gives way to others. */
+/** Process controls that Java has no API for: signals and CPU affinity. */
 public final class Signals {
   private static final int SIGINT = 2;
 
   private Signals() {}
 
-  /** SIGSTOP: the process does nothing any more, and its sockets stay open. */
+  /** Sends SIGSTOP: the process is suspended, but its sockets stay open. */
   public static void freeze(long processId) {
     run("kill", "-STOP", Long.toString(processId));
   }
 
-  /** SIGCONT: the process goes on where it was. */
+  /** Sends SIGCONT to resume the process. */
   public static void thaw(long processId) {
     run("kill", "-CONT", Long.toString(processId));
   }
 
-  /** Sends SIGHUP, as a terminal does that is closed. */
+  /** Sends SIGHUP, as closing a terminal does. */
   public static void hangUp(long processId) {
     run("kill", "-HUP", Long.toString(processId));
   }
@@ -34,15 +34,15 @@ public final class Signals {
   }
 
   /**
-   * What a command has to begin with for SIGINT to reach it: whoever runs the tests in the
-   * background has had it ignored, and that is inherited.
+   * Returns a command prefix that restores the default SIGINT handling. Tests run in the background
+   * ignore SIGINT, and child processes inherit that.
    */
   static List<String> heedingInterrupts() {
     boolean ignored = (Long.parseUnsignedLong(status("SigIgn:"), 16) & 1L << (SIGINT - 1)) != 0;
     return ignored ? List.of("env", "--default-signal=INT") : List.of();
   }
 
-  /** The processors that this process may use. */
+  /** The CPU affinity list of this process. */
   public static String processors() {
     return status("Cpus_allowed_list:");
   }
@@ -60,9 +60,9 @@ public final class Signals {
   }
 
   /**
-   * Keeps all threads of a process, and those it starts later, to some processors.
+   * Pins all current and future threads of a process to the given CPUs.
    *
-   * @param processors their numbers, as {@link #processors} writes them
+   * @param processors a CPU list in the format of {@link #processors}
    */
   public static void confine(long processId, String processors) {
     run("taskset", "-acp", processors, Long.toString(processId));

@@ -16,11 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A TCP link to a server on this machine that carries only so many bytes a second from the server
- * to the client, and can be cut. Its buffers are small, so that the server feels the slowness at
- * once.
+ * A TCP proxy to a local server that throttles server-to-client traffic and can drop connections.
+ * Its buffers are small, so that backpressure reaches the server immediately.
  *
- * <p>Threads: one accepts, two carry each connection; all end at {@link #close}.
+ * <p>Threads: one acceptor and two per connection; all stop at {@link #close}.
  */
 public final class SlowLink implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 * 1024;
@@ -61,29 +60,29 @@ public final class SlowLink implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  /** Keeps all that is carried from now on, either way. */
+  /** Starts recording the traffic in both directions. */
   public void record() {
     recording = true;
   }
 
-  /** What was kept, one char a byte. */
+  /** The recorded traffic, one char per byte. */
   public String recorded() {
     return record.toString(StandardCharsets.ISO_8859_1);
   }
 
-  /** Carries only this many bytes a second from the server to the client from now on. */
+  /** Sets the server-to-client bandwidth limit. */
   public void speed(long bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** Bytes carried from the server so far. */
+  /** Bytes forwarded from the server so far. */
   public long carriedBytes() {
     return carried.get();
   }
 
   /**
-   * Cuts every connection once this many more bytes have come from the server, and carries no new
-   * one until it is {@link #mend}ed.
+   * Closes all connections after {@code bytes} more from the server, and refuses new connections
+   * until {@link #mend}.
    */
   public void failAfter(long bytes) {
     endsAt = carried.get() + bytes;
@@ -92,7 +91,7 @@ public final class SlowLink implements AutoCloseable {
     }
   }
 
-  /** Carries new connections again. */
+  /** Clears all faults and accepts connections again. */
   public void mend() {
     silent = false;
     silentFor = "";
@@ -100,9 +99,8 @@ public final class SlowLink implements AutoCloseable {
   }
 
   /**
-   * Carries nothing more either way, and closes nothing: as a network does that drops every packet.
-   * Both ends must find out by themselves. Until it is {@link #mend}ed no new connection is
-   * carried.
+   * Drops all traffic in both directions without closing connections, so both ends must detect the
+   * failure themselves. Refuses new connections until {@link #mend}.
    */
   public void fallSilent() {
     silent = true;
@@ -122,7 +120,7 @@ public final class SlowLink implements AutoCloseable {
     return carried.get() >= endsAt;
   }
 
-  /** Cuts every connection at once; new ones are carried again. */
+  /** Closes all current connections. New connections are still accepted. */
   public void cut() {
     sockets.forEach(SlowLink::end);
   }
@@ -183,7 +181,7 @@ public final class SlowLink implements AutoCloseable {
           break;
         }
         if (silent || isSilentFor(limited ? to : from)) {
-          // What was on its way is lost with the connection, which stays open on both sides.
+          // Drop the data, but leave both sockets open.
           continue;
         }
         if (recording) {
@@ -199,7 +197,7 @@ public final class SlowLink implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // Either side is gone: so is the other, below.
+      // One side has disconnected; the finally block closes the other.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {

@@ -10,12 +10,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that writes at a steady rate and never stops: one INCR at a time, each at its appointed
- * time. A latency is counted from the appointed time, so that a server that stalls is charged for
- * every write that had to wait, not for one.
+ * A client that sends INCR at a fixed rate, one at a time. Latency is measured from each write's
+ * scheduled time to avoid coordinated omission, so a stall counts against every write that it
+ * delays.
  *
- * <p>Owned by: its own thread; what the test reads is handed over by {@link #window} and {@link
- * #end}.
+ * <p>Owned by: its own thread; results are handed to the test by {@link #window} and {@link #end}.
  */
 public final class SteadyWriter implements AutoCloseable {
   private final RespClient client;
@@ -80,8 +79,8 @@ public final class SteadyWriter implements AutoCloseable {
   }
 
   /**
-   * The 99th percentiles of consecutive windows, each this long: at least so many, and until {@code
-   * enough} says so.
+   * Measures the p99 latency of consecutive windows, until there are at least {@code windowsMin}
+   * and {@code enough} returns true.
    */
   public List<Long> percentiles(long windowMillis, int windowsMin, BooleanSupplier enough)
       throws InterruptedException {
@@ -103,13 +102,16 @@ public final class SteadyWriter implements AutoCloseable {
     return acknowledged;
   }
 
-  /** Ends the writer; throws when a write of it had failed. */
+  /** Stops the writer, and throws if any write failed. */
   @Override
   public void close() {
     end();
   }
 
-  /** Ends the writer before the block does, to compare what it wrote; as {@link #close}. */
+  /**
+   * Same as {@link #close}, for stopping the writer inside a try-with-resources block to check its
+   * writes.
+   */
   public void end() {
     ending = true;
     try {

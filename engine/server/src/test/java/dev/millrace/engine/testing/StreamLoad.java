@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Random stream commands of Redis 8.8, dense enough that groups, pending entries and trims meet.
- * Their replies do not depend on the clock, except for idle times.
+ * Generates random Redis 8.8 stream commands over few keys and IDs, so that groups, pending entries
+ * and trimming interact. The replies do not depend on the clock, except for idle times.
  *
  * <p>Owned by: the test's thread.
  */
@@ -49,7 +49,10 @@ public final class StreamLoad {
         });
   }
 
-  /** A command of any version; none that releases or claims entries by their idle time. */
+  /**
+   * A command from any Redis version, excluding those that release entries or claim them by idle
+   * time.
+   */
   public Object[] later() {
     String key = any(KEYS);
     String references = any(" KEEPREF", " DELREF", " ACKED");
@@ -98,8 +101,8 @@ public final class StreamLoad {
   }
 
   /**
-   * The entries, groups and pending entries of all keys, without what depends on the clock or the
-   * version.
+   * The entries, groups and pending entries of all keys, excluding time-dependent and
+   * version-dependent fields.
    */
   public static List<String> contents(RespClient client) {
     List<String> contents = new ArrayList<>();
@@ -110,7 +113,7 @@ public final class StreamLoad {
           for (Object each : pending) {
             List<?> parts = (List<?>) each;
             Object id = parts.get(0);
-            // Stock replicas are not told when an entry whose data was deleted is released.
+            // The release of a deleted entry is not propagated to stock replicas.
             boolean deleted = List.of().equals(client.call("XRANGE", key, id, id));
             contents.add(
                 key

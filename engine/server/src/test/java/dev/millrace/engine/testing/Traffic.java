@@ -5,9 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
 /**
- * Many SETs, pipelined: the fast way to fill a server or to move its stream forward.
+ * Sends pipelined SETs to fill a server or advance its replication offset quickly.
  *
- * <p>The values are random bytes, so that nothing on the way can compress them.
+ * <p>The values are random bytes, so they are incompressible.
  */
 public final class Traffic {
   private static final int BATCH = 200;

@@ -1,4 +1,4 @@
-/** What tests start and talk to: a real redis-server, and a small RESP client for any server. */
+/** Test support: a real redis-server, and a minimal RESP client for any server. */
 @NullMarked
 package dev.millrace.engine.testing;
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The dates of trusted certificates count, at the time of each handshake. */
+/** Tests that the validity period of CA certificates is checked at every handshake. */
 class AuthoritiesTest {
   private Instant now = Instant.now();
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** OpenSSL's words for ciphers. */
+/** Tests the parsing of OpenSSL cipher lists. */
 @Tag("server")
 class CiphersTest {
   private static final String[] ENABLED = {

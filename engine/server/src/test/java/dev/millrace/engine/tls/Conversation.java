@@ -14,7 +14,7 @@ final class Conversation implements AutoCloseable {
   final Side client;
   final Side server;
 
-  /** One engine, with what it is to send and what it has received. */
+  /** One SSLEngine with its pending output and received data. */
   static final class Side {
     final SSLEngine engine;
     final ByteArrayOutputStream received = new ByteArrayOutputStream();
@@ -31,7 +31,7 @@ final class Conversation implements AutoCloseable {
       unsent = ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
     }
 
-    /** Returns whether anything happened. */
+    /** Runs one unwrap and one wrap, and returns whether there was progress. */
     private boolean step(Side peer) throws SSLException {
       SSLEngineResult read = engine.unwrap(incoming.flip(), plain.clear());
       incoming.compact();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Bundles as people make them, by joining files. */
+/** Tests PEM bundles made by concatenating files. */
 class PemBlockTest {
   private static final String BLOCK =
       "-----BEGIN CERTIFICATE-----\nAAEC\n-----END CERTIFICATE-----";

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Private keys as {@code openssl} writes them; those in the resources protect nothing. */
+/**
+ * Tests private key formats written by {@code openssl}. The keys in the test resources are
+ * throwaway keys.
+ */
 class PrivateKeyFileTest {
   private static final String PASSWORD = "secret";
 

@@ -8,7 +8,7 @@ import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
 class ScryptTest {
-  /** The second example of RFC 7914, section 12: several blocks in a row. */
+  /** The second test vector of RFC 7914, section 12, which uses multiple blocks. */
   @Test
   void shouldDeriveTheKeyThatTheStandardGives() throws Exception {
     byte[] salt = "NaCl".getBytes(StandardCharsets.US_ASCII);

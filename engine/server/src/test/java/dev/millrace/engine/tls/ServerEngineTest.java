@@ -44,7 +44,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One specification for both engines of the TLS port, with Java's client and without sockets. */
+/**
+ * Runs the same tests against the BoringSSL and JDK server engines, using the JDK client without
+ * sockets.
+ */
 class ServerEngineTest {
   private static final String AES128 = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
   private static final String AES256 = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";

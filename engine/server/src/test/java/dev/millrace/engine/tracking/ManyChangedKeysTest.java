@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients are told of changed keys that would not fit into the heap of the server. */
+/** Tests invalidation when the names of the changed keys would not fit on the server's heap. */
 @Timeout(120)
 @Tag("server")
 class ManyChangedKeysTest {
-  /** Two of them are more than may be copied to the heap. */
+  /** Two keys of this size exceed the limit for copies on the heap. */
   private static final int KEY_BYTES = (int) (Runtime.getRuntime().maxMemory() / 32) + 1;
 
   private static final String ALL_KEYS = RespClient.render(Arrays.asList("invalidate", null));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Client-side caching: options, errors and every invalidation beside redis-server. */
+/** Compares client-side caching options, errors and invalidations with redis-server. */
 @Timeout(120)
 @Tag("server")
 class TrackingBesideRedisTest {
@@ -38,7 +38,7 @@ class TrackingBesideRedisTest {
     talk.close();
   }
 
-  /** Sends a command with the numbers that the clients have on each side. */
+  /** Sends a command to both servers, replacing "ID" with the ID of client {@code of} on each. */
   private void withId(int client, int of, String... words) {
     for (int side = 0; side < 2; side++) {
       RespClient speaks = side == 0 ? talk.ours(client) : talk.real(client);

@@ -64,7 +64,7 @@ class HttpListenerTest {
     return socket;
   }
 
-  /** What arrives until the server closes the connection; empty if it resets it. */
+  /** Reads until EOF. Returns an empty string if the server resets the connection. */
   private static String rest(Socket socket) throws IOException {
     try {
       return new String(socket.getInputStream().readAllBytes(), US_ASCII);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The page in a real browser. Its pictures are those of the manual:
+ * Tests the status page in a real browser. This command regenerates the screenshots in the manual:
  *
  * <pre>
  * config/run-test PageTest -Plong -Dmillrace.pictures=$PWD/docs/pictures
@@ -46,7 +46,7 @@ class PageTest {
       await().until(() -> replica.client().text("INFO", "replication").contains("link_status:up"));
       for (int i = 0; i < KEYS; i++) {
         master.client().text("SET", "key:" + i, "v".repeat(1000));
-        // Spread over several of the charts' samples.
+        // Spread the writes over several chart samples.
         Thread.sleep(Duration.ofMillis(3));
       }
       String address = "http://127.0.0.1:" + http + "/";
@@ -126,7 +126,10 @@ class PageTest {
     }
   }
 
-  /** Resumes at the end of the stream as a replica that announces this address, and hangs up. */
+  /**
+   * Creates an absent replica: announces this address, sends PSYNC at the current offset, and
+   * disconnects.
+   */
   private static void leaveAs(ProcessPeer master, String ip) {
     try (RespClient replica = RespClient.connect(master.port())) {
       replica.text("REPLCONF", "ip-address", ip, "listening-port", 6379);
@@ -156,7 +159,7 @@ class PageTest {
                 "--virtual-time-budget=3000",
                 "--user-data-dir=" + profile));
     if (System.getProperty("user.name").equals("root")) {
-      // It does not start otherwise.
+      // Chromium does not start as root without this flag.
       command.add("--no-sandbox");
     }
     command.addAll(List.of(what));

@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Assigns the pods' addresses. A replaced pod never gets its previous address, and usually one that
- * another pod has just had, which is the hard case for a peer with an outdated name. Thread-safe.
+ * Assigns pod IP addresses. A replaced pod never gets its previous address, and usually gets one
+ * that another pod has just released: the worst case for peers with stale DNS entries. Thread-safe.
  */
 final class Addresses {
   static final String PREFIX = "10.244.0.";
@@ -15,7 +15,7 @@ final class Addresses {
   private final BitSet used = new BitSet();
   private final Map<String, Integer> previous = new HashMap<>();
 
-  /** Returns the last byte of an address. */
+  /** Allocates an address and returns its last octet. */
   synchronized int take(String pod) {
     int host = used.nextClearBit(2);
     if (host == previous.getOrDefault(pod, 0)) {

@@ -22,7 +22,7 @@ import java.util.Optional;
 final class ApiObjects {
   private final Map<Class<?>, Store<? extends HasMetadata>> stores = new HashMap<>();
 
-  /** A pod needs something that does not exist yet. */
+  /** Thrown when a pod references an object that does not exist yet. */
   static final class Missing extends Exception {
     Missing(String what) {
       super(what + " not found");

@@ -10,12 +10,12 @@ import java.util.Map;
 final class Bucket {
   static final String ENDPOINT = "http://" + Addresses.NODE + ":8333";
 
-  /** The Secret with its made-up keys. */
+  /** The name of the Secret with the bucket's dummy credentials. */
   static final String SECRET = "bucket";
 
   private Bucket() {}
 
-  /** Does nothing if the cluster has its bucket already. */
+  /** Starts the bucket unless the cluster already has it. */
   static void start(Cluster cluster) throws Exception {
     if (cluster.client().secrets().withName(SECRET).get() != null) {
       return;

@@ -25,9 +25,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What a release must survive in either mode: no acknowledged write is lost, every pod becomes
- * ready without help, and no container exits by itself. The scenarios of a class share one
- * installation, with a password and TLS, and one writer that connects through its Service.
+ * Scenarios that a Helm release must survive in both modes: no acknowledged write is lost, every
+ * pod becomes ready without intervention, and no container exits unexpectedly. The scenarios of a
+ * class share one installation, with a password and TLS, and one writer that connects through its
+ * Service.
  */
 @Tag("server")
 @Tag("long")
@@ -114,13 +115,14 @@ abstract class ChartScenarios {
     }
     useImageOf(EarlierRelease.FIRST_WITH_CHART);
     useBackup("s3://backups/upgraded");
-    // That chart ignores it, and the claim templates are immutable.
+    // The old chart ignores this value, and volume claim templates cannot be changed by the
+    // upgrade.
     release.set("global.storageClass", "other").apply(EarlierRelease.FIRST_WITH_CHART.chart());
     survives(() -> {
       awaitBackup();
       assertThatThrownBy(() -> release.tryUpgrade("nameOverride=other"))
           .hasMessageContaining("would start on empty volumes");
-      // That chart's proxies wait for their clients until they are killed.
+      // The old chart's proxies keep waiting for clients until they are killed.
       List<String> expected =
           release.pods("proxy").stream()
               .map(pod -> pod.getMetadata().getName() + "/haproxy outlived its grace period")
@@ -228,7 +230,8 @@ abstract class ChartScenarios {
   }
 
   /**
-   * What else a mode must survive while a backup runs, and a node's empty volume could be restored.
+   * Runs additional mode-specific scenarios while a backup is active, when an empty volume could be
+   * restored from it.
    */
   abstract void whileBackedUp() throws Exception;
 

@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 
-/** A Kubernetes cluster inside a {@link NetworkNamespace}, with which it ends. */
+/** A Kubernetes cluster that runs inside a {@link NetworkNamespace} and terminates with it. */
 final class Cluster {
   /**
    * The default namespace of the kubeconfig. It enforces the {@code restricted} Pod Security level.
@@ -114,7 +114,7 @@ final class Cluster {
         .serverSideApply();
   }
 
-  /** Returns and forgets the {@link Node#incidents}. */
+  /** Returns and clears the {@link Node#incidents}. */
   List<String> takeIncidents() {
     return Stream.generate(node.incidents()::poll).takeWhile(Objects::nonNull).toList();
   }

@@ -27,10 +27,13 @@ final class ContainerRuntime {
   private final PodVolumes volumes;
   private final Path directory;
 
-  /** A started container. {@code parent} ends with it, and has its exit status. */
+  /**
+   * A started container. The {@code parent} process exits when the container does, with the same
+   * status.
+   */
   record Started(Process parent, String stopSignal) {
     void terminate() {
-      // It fails if the process has just ended.
+      // Ignore the result: kill fails if the process has just exited.
       parent
           .children()
           .forEach(child ->

@@ -5,9 +5,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/** The real etcd, API server and controller manager. They end with the namespace. */
+/**
+ * Runs a real etcd, API server and controller manager, which terminate with the Linux namespace.
+ */
 final class ControlPlane {
-  /** Only controllers that need no real node. The others would evict the stand-in's pods. */
+  /**
+   * Only the controllers that work without a real node. The others would evict the fake kubelet's
+   * pods.
+   */
   private static final String CONTROLLERS =
       "statefulset,deployment,replicaset,job,disruption,endpointslice,garbagecollector,namespace,"
           + "serviceaccount,persistentvolume-binder,pvc-protection,pv-protection";

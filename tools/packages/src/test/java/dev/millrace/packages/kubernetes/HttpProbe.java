@@ -12,7 +12,7 @@ import java.net.URI;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** One probe of one run of a container. Owned by: the pod's thread. */
+/** An HTTP probe of one container instance. Owned by: the pod's thread. */
 final class HttpProbe {
   enum Result {
     UNKNOWN,
@@ -27,7 +27,7 @@ final class HttpProbe {
   private int failures;
   private Result result = Result.UNKNOWN;
 
-  /** A probe that the container does not have always succeeds. */
+  /** A null {@code probe}, meaning that none is configured, always succeeds. */
   HttpProbe(@Nullable Probe probe, Container container, String address) {
     this.probe = probe;
     this.container = container;
@@ -37,7 +37,7 @@ final class HttpProbe {
             .plusSeconds(probe == null ? 0 : requireNonNullElse(probe.getInitialDelaySeconds(), 0));
   }
 
-  /** Sends a request if one is due, and returns the result that the thresholds give. */
+  /** Sends a request if one is due, and returns the result after applying the failure threshold. */
   Result poll() {
     if (probe == null) {
       return Result.SUCCESS;

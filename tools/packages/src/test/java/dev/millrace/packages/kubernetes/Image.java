@@ -9,13 +9,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The files of a container image, and what its configuration says about running them. */
+/** The root file system and runtime configuration of a container image. */
 record Image(Path root, List<String> variables, String workingDirectory, String stopSignal) {
-  /** The machine's own files, in place of the official HAProxy image. */
+  /** Uses the host's file system in place of the official HAProxy image. */
   static final Image HAPROXY =
       new Image(Path.of("/"), List.of("PATH=/usr/sbin:/usr/bin:/sbin:/bin"), "/", "USR1");
 
-  /** Many short-lived JVMs share the machine's cores, where optimised code would not pay. */
+  /**
+   * Limits the JIT to C1, because full optimization does not pay off for many short-lived JVMs on
+   * shared cores.
+   */
   private static final String JAVA_OPTIONS = "MILLRACE_JAVA_OPTS=-XX:TieredStopAtLevel=1";
 
   /** Unpacks an image archive into a new directory. */

@@ -18,7 +18,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A certificate authority that keeps a release's TLS Secret, as cert-manager does. */
+/** A certificate authority that manages a release's TLS Secret, as cert-manager does. */
 final class Issuer {
   static final String SECRET = "tls";
 
@@ -47,7 +47,9 @@ final class Issuer {
     }
   }
 
-  /** Puts a new certificate and key into the Secret, with the names that the manual asks for. */
+  /**
+   * Stores a new certificate and key in the Secret, with the DNS names that the manual requires.
+   */
   Certificate renew() throws Exception {
     String names =
         "DNS:%1$s.%2$s,DNS:*.%1$s-node.%2$s,DNS:*.%1$s-voter.%2$s"
@@ -71,7 +73,7 @@ final class Issuer {
     try {
       SSLParameters parameters = socket.getSSLParameters();
       parameters.setEndpointIdentificationAlgorithm("HTTPS");
-      // The Raft port requires it, and the others ignore it.
+      // The Raft port requires ALPN h2; the other ports ignore it.
       parameters.setApplicationProtocols(new String[] {"h2"});
       socket.setSSLParameters(parameters);
       socket.setSoTimeout(RespClient.TIMEOUT_MILLIS);

@@ -6,13 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Starts the tests' cluster and a bucket for use by hand, and keeps them until it is stopped:
- * {@code mvn package -DskipTests -Pcluster}.
+ * Starts the test cluster and a bucket for manual use, and runs until stopped: {@code mvn package
+ * -DskipTests -Pcluster}.
  */
 final class ManualCluster {
   private ManualCluster() {}
 
-  @SuppressWarnings("SystemOut") // A program's output.
+  @SuppressWarnings("SystemOut") // This is a command-line program.
   static void main() throws Exception {
     if (!NetworkNamespace.isInside()) {
       Process inside =

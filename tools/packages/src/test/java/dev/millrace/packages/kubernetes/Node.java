@@ -6,10 +6,10 @@ import java.util.Map;
 import java.util.Queue;
 
 /**
- * What all pods share on the cluster's only node.
+ * The state shared by all pods on the cluster's only node.
  *
- * @param images by the name that a pod gives
- * @param incidents containers that ended, or were ended, without a test having asked for it
+ * @param images the available images, by the reference used in pod specs
+ * @param incidents container exits and kills that no test requested
  * @param pods the parent of the pods' directories
  */
 record Node(

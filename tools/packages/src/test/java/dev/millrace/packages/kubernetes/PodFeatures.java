@@ -12,11 +12,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Compares a pod with the resource {@code pod-features}, so that no field is ignored silently. */
+/**
+ * Checks a pod against the allow-list in the {@code pod-features} resource, so that no field is
+ * silently ignored.
+ */
 final class PodFeatures {
   private PodFeatures() {}
 
-  /** The pod's fields that the stand-in does not implement. */
+  /** The pod's fields that the fake kubelet does not implement. */
   static List<String> unsupported(Pod pod) throws IOException {
     Set<String> accepted =
         Set.copyOf(Files.readAllLines(Path.of(Programs.resource("pod-features"))));
@@ -24,7 +27,7 @@ final class PodFeatures {
     new ObjectMapper()
         .valueToTree(pod.getSpec())
         .forEachEntry((name, value) -> check(name, value, accepted, found));
-    // The stand-in has no defaults for these.
+    // The fake kubelet has no defaults for these fields.
     PodSecurityContext security = pod.getSpec().getSecurityContext();
     if (security == null || security.getRunAsUser() == null || security.getRunAsGroup() == null) {
       found.add("a pod without securityContext.runAsUser and runAsGroup");

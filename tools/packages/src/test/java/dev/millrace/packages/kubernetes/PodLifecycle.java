@@ -39,12 +39,12 @@ final class PodLifecycle {
   private @Nullable PodStatus reported;
   private volatile Fault fault = Fault.NONE;
 
-  /** What a test wants to happen to the pod. */
+  /** A fault that a test can inject into the pod. */
   enum Fault {
     NONE,
-    /** Its processes are killed, and restarted at the same address. */
+    /** The pod's processes are killed and restarted at the same address. */
     CRASH,
-    /** Its processes are killed and it is deleted, as after the loss of its machine. */
+    /** The pod is killed and deleted, as after the loss of its machine. */
     LOSS
   }
 
@@ -136,7 +136,7 @@ final class PodLifecycle {
     try {
       volumes.update();
     } catch (ApiObjects.Missing _) {
-      // A running container keeps its files, and one that has to start reports the cause.
+      // Running containers keep their files; a starting container reports the missing object.
     }
     List<ContainerLifecycle> next =
         initContainers.stream().filter(init -> !init.hasSucceeded()).limit(1).toList();
@@ -163,7 +163,7 @@ final class PodLifecycle {
   }
 
   private void remove() {
-    // The precondition spares a new pod of the same name.
+    // The UID precondition protects a newer pod with the same name.
     String options =
         "{\"gracePeriodSeconds\": 0, \"preconditions\": {\"uid\": \"%s\"}}"
             .formatted(pod.getMetadata().getUid());
@@ -201,7 +201,10 @@ final class PodLifecycle {
     return isInitialized ? "Running" : "Pending";
   }
 
-  /** A condition keeps its time until it changes, which {@code minReadySeconds} relies on. */
+  /**
+   * Keeps a condition's transition time until its status changes, which {@code minReadySeconds}
+   * relies on.
+   */
   private PodCondition condition(String type, boolean holds) {
     PodCondition now =
         new PodConditionBuilder()
@@ -225,7 +228,10 @@ final class PodLifecycle {
     }
   }
 
-  /** False if the pod is gone, or has changed since the watch last reported it. */
+  /**
+   * Runs an API request. Returns false if the pod was deleted or modified since the last watch
+   * event.
+   */
   private static boolean succeeds(Runnable request) {
     try {
       request.run();

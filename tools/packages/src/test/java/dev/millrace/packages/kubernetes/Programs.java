@@ -11,7 +11,9 @@ import java.util.stream.Stream;
 
 /** Finds and runs the programs that a cluster needs. */
 final class Programs {
-  /** Where {@code config/test-programs} installs, and where earlier releases are kept. */
+  /**
+   * The directory for programs installed by {@code config/test-programs} and for earlier releases.
+   */
   static final Path CACHE = Path.of(System.getenv("HOME"), ".cache/millrace");
 
   static final String HELM = installed("HELM", "helm-4.2.0", "helm");
@@ -31,7 +33,7 @@ final class Programs {
     return Path.of("src/test/resources/kubernetes", name).toAbsolutePath().toString();
   }
 
-  /** The file that the packaging has built. */
+  /** Returns the built package with the given file suffix. */
   static Path packaged(String ending) throws IOException {
     try (Stream<Path> files = Files.list(BuildDirectory.PATH.toAbsolutePath())) {
       return files
@@ -41,7 +43,7 @@ final class Programs {
     }
   }
 
-  /** Returns what a command printed, and throws if it fails. */
+  /** Runs a command and returns its output. Throws if it fails. */
   static String run(Object... command) {
     String[] arguments = Stream.of(command).map(Object::toString).toArray(String[]::new);
     return Program.run(Path.of("."), arguments).outputOfSuccess();

@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a ConfigMap or Secret, updated as the kubelet does it: each file is a link
- * through {@code ..data}, and one rename points that to a new version of all files.
+ * The directory of a ConfigMap or Secret, updated as by the kubelet: each file is a symlink through
+ * {@code ..data}, which is atomically switched to a new version of all files.
  */
 final class ProjectedFiles {
   private static final String DATA = "..data";
@@ -24,7 +24,7 @@ final class ProjectedFiles {
     this.directory = directory;
   }
 
-  /** Makes the directory hold these files, whose contents are in Base64. */
+  /** Replaces the directory's contents with these Base64-encoded files. */
   void update(Map<String, String> files, int mode, @Nullable Long group) throws IOException {
     if (files.equals(current)) {
       return;

@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Stands in for a storage driver: makes a volume for each claim, which the real binder binds. */
+/**
+ * Stands in for a storage driver: creates a volume for each claim, and leaves binding to the real
+ * controller.
+ */
 final class Provisioner {
   private final KubernetesClient client;
   private final ApiObjects objects;

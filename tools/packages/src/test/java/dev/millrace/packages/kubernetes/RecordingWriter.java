@@ -89,12 +89,12 @@ final class RecordingWriter {
     }
   }
 
-  /** The dataset was deleted on purpose. */
+  /** Forgets the acknowledged writes after the dataset was deleted on purpose. */
   void forget() {
     acknowledged.clear();
   }
 
-  /** Waits until further writes are acknowledged, then asserts that the server has all so far. */
+  /** Waits for more acknowledged writes, then asserts that no acknowledged write was lost. */
   void verify() throws Exception {
     int goal = acknowledged.size() + 50;
     supervisor.await("writes are acknowledged", () -> acknowledged.size() >= goal);

@@ -77,7 +77,9 @@ final class Release {
         "--filename=" + objects);
   }
 
-  /** Asks the cluster whether Helm would upgrade with one further value; throws if not. */
+  /**
+   * Runs a server-side dry run of an upgrade with one additional value. Throws if it is rejected.
+   */
   void tryUpgrade(String value) throws IOException {
     helm(Programs.packaged(".tgz"), "upgrade", NAME, "--dry-run=server", "--set-string=" + value);
   }

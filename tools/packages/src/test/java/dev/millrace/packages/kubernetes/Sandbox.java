@@ -56,7 +56,7 @@ final class Sandbox implements AutoCloseable {
     return hostName;
   }
 
-  /** The start of a command that runs in this sandbox. */
+  /** The command prefix that runs a program in this sandbox. */
   List<String> enter() {
     return List.of("nsenter", "--target", Long.toString(holder.pid()), "--net", "--uts");
   }

@@ -16,11 +16,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Runs the cluster's background work, and records what happens. A failure in the background ends
- * the test's next wait. Thread-safe.
+ * Runs the cluster's background tasks and logs events. A background failure fails the test's next
+ * wait. Thread-safe.
  */
 final class Supervisor {
-  /** The interval of every loop that polls. */
+  /** The interval of all polling loops. */
   static final Duration TICK = Duration.ofMillis(200);
 
   private static final Duration PATIENCE = Duration.ofMinutes(5);

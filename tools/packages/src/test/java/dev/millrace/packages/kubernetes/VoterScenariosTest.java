@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
  */
 class VoterScenariosTest extends ChartScenarios {
   VoterScenariosTest() {
-    // Six JVMs that start at once on a small machine can stall a leader for the default of 1 s.
+    // Six JVMs starting together on a small machine can stall the leader beyond the default timeout
+    // of 1 s.
     super(Map.of("mode", "voters", "nodes.config", "consensus-timeout 3000"));
   }
 
@@ -34,7 +35,7 @@ class VoterScenariosTest extends ChartScenarios {
       for (Pod voter : release.pods("voter")) {
         loseVolume(voter);
       }
-      // A failover needs the voters to know the group still.
+      // A successful failover shows that the voters still have the group's state.
       inject(PodLifecycle.Fault.LOSS, List.of(leader()));
     });
   }
@@ -103,7 +104,10 @@ class VoterScenariosTest extends ChartScenarios {
     });
   }
 
-  /** The first node is the one that restores a backup, and here it must sync instead. */
+  /**
+   * Loses the volume of node 0, which normally restores the backup but must now sync from the
+   * leader instead.
+   */
   @Override
   void whileBackedUp() throws Exception {
     loseVolume(cluster.client().pods().withName(Release.NAME + "-node-0").get());

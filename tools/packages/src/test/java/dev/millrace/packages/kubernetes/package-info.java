@@ -1,9 +1,9 @@
 /**
  * Tests of the Helm chart on a Kubernetes cluster that needs no container engine.
  *
- * <p>{@link Cluster} starts the real {@link ControlPlane} in the test's own namespaces. Stand-ins
- * do what would change the machine: {@link Kubelet} runs the pods, {@link Provisioner} makes
- * volumes, {@link ClusterDns} resolves names, and {@link ServiceProxy} forwards connections to
- * Services. {@link ManualCluster} starts the same cluster for use by hand.
+ * <p>{@link Cluster} starts the real {@link ControlPlane} in the test's own namespaces. Components
+ * that would modify the host are replaced by fakes: {@link Kubelet} runs the pods, {@link
+ * Provisioner} creates volumes, {@link ClusterDns} resolves names, and {@link ServiceProxy}
+ * forwards connections to Services. {@link ManualCluster} starts the same cluster for manual use.
  */
 package dev.millrace.packages.kubernetes;

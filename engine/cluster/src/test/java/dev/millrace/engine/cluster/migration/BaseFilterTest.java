@@ -126,7 +126,7 @@ class BaseFilterTest {
     }
   }
 
-  /** The target refuses what a Redis 8 replica of it would refuse. */
+  /** The target rejects any command that a Redis 8 replica would reject. */
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -11,9 +11,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Increments its own keys through redirections, and fails when a write is lost or applied twice.
+ * Increments its own keys, following redirects, and fails if a write is lost or applied twice.
  *
- * <p>Owned by: its own thread; {@link #stop} is for any.
+ * <p>Owned by: its own thread; {@link #stop} may be called from any thread.
  */
 final class CountingClient implements Callable<Long> {
   private static final long PAUSE_NANOS = 1_000_000;

@@ -192,7 +192,7 @@ class ReshardingUnderWritesTest {
     return isMaster(node) ? node : successor;
   }
 
-  /** In random order. */
+  /** The Millrace masters, in random order. */
   private List<ProcessPeer> ourMasters() {
     List<ProcessPeer> ours = new ArrayList<>(nodes);
     ours.removeIf(node -> !(node instanceof LiveServer) || !isMaster(node));

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a replica keeps and discards when it, or its master, restarts. */
+/** Tests which data a replica keeps or discards after a restart of the replica or its master. */
 @Timeout(180)
 @Tag("server")
 @Tag("long")

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The dataset at one side of a move: commands without a server. */
+/** The source or target dataset of a slot migration. Runs commands without a server. */
 final class Side implements AutoCloseable {
   private static final int FOOTER_BYTES = 10;
 
@@ -25,7 +25,7 @@ final class Side implements AutoCloseable {
   private final Request request = new Request();
   private final RequestBuffer portion = new RequestBuffer();
 
-  /** The longest portion it was given to run, in arguments and in bytes. */
+  /** The size of the largest batch received, in arguments and in bytes. */
   int argumentsMost;
 
   int bytesMost;
@@ -34,12 +34,12 @@ final class Side implements AutoCloseable {
     runner = new CommandRunner(SlotHashing.KEYS, seed);
   }
 
-  /** A side that reports a later version, and so has the later commands. */
+  /** Creates a side that emulates a newer Redis version, including its commands. */
   Side(RedisVersion version, long seed) {
     runner = new CommandRunner(version, seed);
   }
 
-  /** Whether commands run as those of an import do, which are never refused for their version. */
+  /** Sets whether commands run as an import's internal client, which bypasses the version check. */
   void isInternal(boolean internal) {
     runner.client().masterOrInternal(internal);
   }
@@ -48,12 +48,12 @@ final class Side implements AutoCloseable {
     return runner.table();
   }
 
-  /** Runs a command; its reply as it would be sent. */
+  /** Runs a command and returns its raw reply. */
   String run(Object... command) {
     return runner.wire(command);
   }
 
-  /** The same where an error is a mistake of the test. */
+  /** Runs a command and fails the test on an error reply. */
   String done(Object... command) {
     String reply = run(command);
     if (reply.startsWith("-")) {
@@ -62,7 +62,7 @@ final class Side implements AutoCloseable {
     return reply;
   }
 
-  /** What went to the stream since the last call. */
+  /** Returns the bytes appended to the replication stream since the last call. */
   byte[] stream() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     for (List<String> command : runner.takeStreamArguments()) {
@@ -71,7 +71,7 @@ final class Side implements AutoCloseable {
     return bytes.toByteArray();
   }
 
-  /** A writer whose portions are run here. */
+  /** Returns a writer whose batches are applied to this dataset. */
   CommandWriter writer() {
     return new CommandWriter(lookup(), portion, this::take);
   }
@@ -96,7 +96,7 @@ final class Side implements AutoCloseable {
     return portion;
   }
 
-  /** All of it as an RDB of version 10, without a checksum. */
+  /** Serializes the dataset as an RDB of version 10, without a checksum. */
   byte[] rdb() {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     file.writeBytes("REDIS0010".getBytes(StandardCharsets.US_ASCII));
@@ -122,7 +122,7 @@ final class Side implements AutoCloseable {
     return file.toByteArray();
   }
 
-  /** An RDB has the annotations of a payload as aux fields. */
+  /** Converts the annotations of a DUMP payload to RDB aux fields. */
   private static byte[] withAuxFields(byte[] payload) {
     return new String(payload, StandardCharsets.ISO_8859_1)
         .replace("millrace", "" + (char) 250 + (char) 14 + "millrace-value")
@@ -138,7 +138,7 @@ final class Side implements AutoCloseable {
     return elements(run("KEYS", "*"));
   }
 
-  /** The elements of a reply that is an array of bulk strings, one in another or not. */
+  /** Flattens a possibly nested array reply into its elements. */
   private static List<String> elements(String reply) {
     List<String> all = new ArrayList<>();
     int at = 0;
@@ -159,7 +159,10 @@ final class Side implements AutoCloseable {
     return all;
   }
 
-  /** What the keys of some slots hold, in a form that does not depend on how they came to it. */
+  /**
+   * The values in the given slots, in a canonical form that is independent of how they were
+   * written.
+   */
   Map<String, String> content(BitSet slots) {
     Map<String, String> all = new TreeMap<>();
     for (String key : keys()) {
@@ -208,7 +211,7 @@ final class Side implements AutoCloseable {
     return fields.toString();
   }
 
-  /** All but how the stream is kept and when consumers were seen. */
+  /** XINFO STREAM FULL, without the radix tree statistics and consumer timestamps. */
   private String groups(String key) {
     String all = run("XINFO", "STREAM", key, "FULL", "COUNT", "0");
     return all.replaceAll("(?s)(radix-tree-(keys|nodes)|seen-time|active-time)\r\n:-?\\d+\r\n", "");

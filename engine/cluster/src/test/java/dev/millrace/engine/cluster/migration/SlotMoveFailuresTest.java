@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** One of both masters ends in the midst of a move. */
+/** Tests the failure of the source or target master during a slot migration. */
 @Timeout(180)
 @Tag("server")
 @Tag("long")
@@ -38,7 +38,7 @@ class SlotMoveFailuresTest {
   @Test
   void shouldCopyAgainWhenTheTargetIsFlushed() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
-      // A dead replica keeps the import from taking over until it is forgotten.
+      // A dead replica blocks the slot handoff until CLUSTER FORGET removes it.
       ProcessPeer replica = cluster.replica(cluster.second, LiveServer::startLean);
       String replicaId = replica.client().text("CLUSTER", "MYID");
       await()

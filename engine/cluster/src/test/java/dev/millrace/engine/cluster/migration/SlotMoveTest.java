@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Slots that move as a whole between real nodes. */
+/** Tests atomic slot migration between real nodes. */
 @Timeout(120)
 @Tag("server")
 class SlotMoveTest {

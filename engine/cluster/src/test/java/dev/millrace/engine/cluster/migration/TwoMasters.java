@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Two masters with half of the slots each, and replicas where they are wanted.
+ * A cluster of two masters with half of the slots each, and optional replicas.
  *
  * <p>Owned by: the test's thread.
  */
@@ -23,7 +23,7 @@ final class TwoMasters implements AutoCloseable {
   ProcessPeer second;
   private final List<ProcessPeer> all = new ArrayList<>();
 
-  /** Each is started with the arguments that a node needs. */
+  /** Starts both masters, passing the cluster arguments to each starter function. */
   TwoMasters(Function<String[], ProcessPeer> first, Function<String[], ProcessPeer> second) {
     this.first = start(first);
     this.second = start(second);
@@ -64,7 +64,7 @@ final class TwoMasters implements AutoCloseable {
                         .matches("(?s)cluster_state:ok.*known_nodes:" + all.size() + "\r.*")));
   }
 
-  /** A replica more, which has its master's dataset. */
+  /** Adds a replica and waits until it has synced. */
   ProcessPeer replica(ProcessPeer master, Function<String[], ProcessPeer> starter) {
     ProcessPeer replica = start(starter);
     join(replica);
@@ -76,7 +76,7 @@ final class TwoMasters implements AutoCloseable {
     return replica;
   }
 
-  /** Kills a master, and has its replica take its place; until both serve again. */
+  /** Kills a master, promotes its replica, and waits until both shards serve again. */
   void replace(ProcessPeer master, ProcessPeer replica) {
     master.kill();
     replica.client().text("CLUSTER", "FAILOVER", "TAKEOVER");
@@ -94,23 +94,23 @@ final class TwoMasters implements AutoCloseable {
                         && one.client().text("CLUSTER", "INFO").startsWith("cluster_state:ok")));
   }
 
-  /** Runs a command at whoever has its first key. */
+  /** Runs a command on the master that owns its first key. */
   String run(Object... command) {
     return ownerOf(command[1].toString()).client().text(command);
   }
 
-  /** Who serves a key. */
+  /** Returns the master that owns the key. */
   ProcessPeer ownerOf(String key) {
     String reply = RespClient.render(first.client().call("TYPE", key));
     return reply.startsWith("-MOVED") ? second : first;
   }
 
-  /** Begins to move slots to a master, and returns the move's ID. */
+  /** Starts importing slots into {@code target} and returns the migration ID. */
   static String move(ProcessPeer target, int firstSlot, int lastSlot) {
     return target.client().text("CLUSTER", "MIGRATION", "IMPORT", firstSlot, lastSlot);
   }
 
-  /** Waits until a move is in a state, or over. */
+  /** Waits until a migration reaches the given state or a terminal state. */
   static void awaitState(ProcessPeer target, String id, String state) {
     await()
         .atMost(PATIENCE)

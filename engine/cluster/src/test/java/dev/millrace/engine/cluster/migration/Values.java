@@ -6,13 +6,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Values of all types in two masters, a large hash among them, and what they are afterwards. */
+/**
+ * Fills two masters with values of all types, including a large hash, and compares their digests
+ * later.
+ */
 final class Values {
   private static final int KEYS = 30;
   private static final int FIELDS = 200_000;
   private static final int FIELDS_AT_ONCE = 2_000;
 
-  /** In a slot of the first master's. */
+  /** The key of the large hash, in a slot of the first master. */
   private static final String LARGE = "hash:0";
 
   private Values() {}
@@ -37,14 +40,14 @@ final class Values {
     }
   }
 
-  /** Those that are not what they were. */
+  /** Returns the keys whose digest differs from {@code before}. */
   static Map<String, String> changed(TwoMasters cluster, Map<String, String> before) {
     Map<String, String> now = digests(cluster);
     now.entrySet().removeAll(before.entrySet());
     return now;
   }
 
-  /** What they are: the digests of all. */
+  /** Returns the digest and expiry time of every key. */
   static Map<String, String> digests(TwoMasters cluster) {
     Map<String, String> all = new TreeMap<>();
     for (String type : new String[] {"string", "list", "set", "zset", "hash", "stream"}) {

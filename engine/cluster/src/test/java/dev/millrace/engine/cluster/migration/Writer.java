@@ -9,8 +9,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that counts in some keys and notes each count in a list, wherever they are. So a write
- * that is lost or done twice shows.
+ * A client that increments counters and appends each result to a list, following redirects. This
+ * detects lost and duplicated writes.
  *
  * <p>Owned by: its own thread; the test reads it after {@link #endAndCompare}.
  */
@@ -27,7 +27,7 @@ final class Writer {
   private volatile boolean done;
   private volatile @Nullable RuntimeException failure;
 
-  /** Begins to write, to the first of these servers until that sends it elsewhere. */
+  /** Starts writing to the first port, and switches ports on MOVED. */
   Writer(String name, int... ports) {
     this.name = name;
     this.ports = ports;
@@ -73,7 +73,10 @@ final class Writer {
     }
   }
 
-  /** Ends it, and finds in the cluster what was acknowledged, once and in order. */
+  /**
+   * Stops the writer and asserts that the cluster has every acknowledged write exactly once and in
+   * order.
+   */
   void endAndCompare(TwoMasters cluster) throws InterruptedException {
     done = true;
     thread.join();

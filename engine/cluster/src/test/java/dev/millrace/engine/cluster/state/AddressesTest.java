@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** One of three masters finds that another node answers at the address of the second. */
+/** In a cluster of three masters, a different node replies at the address of the second master. */
 class AddressesTest {
   private final Member member = new Member("a");
   private final Node displaced = member.master("b", 2, 2);

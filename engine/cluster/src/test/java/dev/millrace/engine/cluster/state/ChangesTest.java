@@ -10,7 +10,7 @@ import dev.millrace.engine.command.CommandError;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** What CLUSTER changes, and what it refuses in the words of Redis. */
+/** Tests the CLUSTER subcommands that change state, and their Redis-compatible error messages. */
 class ChangesTest {
   private static final String NOBODY = Member.id("z");
 

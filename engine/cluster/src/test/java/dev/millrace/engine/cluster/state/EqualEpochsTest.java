@@ -9,7 +9,10 @@ import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A master hears a claim of its slot under its own config epoch, and has the smaller ID. */
+/**
+ * A master receives a claim to its slot with the same config epoch as its own. The master has the
+ * smaller node ID.
+ */
 class EqualEpochsTest {
   private final Member member = new Member("a");
 

@@ -4,7 +4,10 @@ import dev.millrace.engine.cluster.wire.Address;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/** A server whose keys and stream a test sets, and that keeps what it was told. */
+/**
+ * A fake server whose keys and replication state are set by the test, and which records the calls
+ * made to it.
+ */
 final class FakeHost extends QuietHost {
   final BitSet slotsWithKeys = new BitSet();
   final BitSet dropped = new BitSet();
@@ -18,7 +21,7 @@ final class FakeHost extends QuietHost {
   boolean linkUp = true;
   final BitSet left = new BitSet();
 
-  /** Whom it follows; empty for a master. */
+  /** The IP address of its master; empty if it is a master. */
   String follows = "";
 
   @Override

@@ -9,7 +9,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A world in which a test sets the clock, ends what is written, and reads what is sent. */
+/**
+ * A fake world in which the test advances the clock, completes disk writes and inspects sent
+ * packets.
+ */
 final class FakeWorld extends StillWorld {
   private final ArrayDeque<Consumer<@Nullable String>> writing = new ArrayDeque<>();
   private boolean slowDisk;
@@ -18,10 +21,10 @@ final class FakeWorld extends StillWorld {
   /** The connections that were made, oldest first. */
   final List<Wire> wires = new ArrayList<>();
 
-  /** What was written last, whether it has reached the disk or not. */
+  /** The content of the latest write, even if that write has not completed. */
   String written = "";
 
-  /** A connection that stands, and keeps what is sent over it. */
+  /** An established connection that records the packets sent. */
   static final class Wire implements Connection {
     final List<Packet> sent = new ArrayList<>();
     long unsentBytes;
@@ -54,12 +57,12 @@ final class FakeWorld extends StillWorld {
     passedMillis += millis;
   }
 
-  /** What is written from now on reaches the disk only by {@link #endWrite}. */
+  /** Makes later writes stay pending until {@link #endWrite}. */
   void slowDisk() {
     slowDisk = true;
   }
 
-  /** What is being written is on disk, or could not be written. */
+  /** Completes the oldest pending write; successfully if {@code failure} is null. */
   void endWrite(@Nullable String failure) {
     writing.remove().accept(failure);
   }

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** One of three masters, as the target or the source of an import. */
+/** Tests slot handoff on one of three masters, as the target or the source of an import. */
 class HandoffsTest {
   private final Member member = new Member("a");
   private final Node source = member.master("b", 2, 2, 3);

@@ -21,7 +21,7 @@ class HandoverTest {
     return master;
   }
 
-  /** The master answers that it holds writes, as it did when it was asked. */
+  /** Simulates the master replying immediately that writes are paused at {@code offset}. */
   private void answers(long offset) {
     handover.masterStands(offset, member.world.now());
   }

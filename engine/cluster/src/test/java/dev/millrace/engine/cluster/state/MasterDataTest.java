@@ -7,7 +7,7 @@ import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.cluster.wire.PacketType;
 import org.junit.jupiter.api.Test;
 
-/** A replica that has been in sync, and finds that it is ahead of its master. */
+/** Tests a previously synced replica that detects that it is ahead of its master. */
 class MasterDataTest {
   private final Member member = new Member("a");
   private final MasterData data = member.known.masterData;

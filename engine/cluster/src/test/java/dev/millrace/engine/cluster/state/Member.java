@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The parts of one node, among others that it knows and that say nothing by themselves. Nodes are
- * named by one letter.
+ * Fixture with the cluster components of one node. Its peers are passive, and nodes are named by a
+ * single letter.
  */
 final class Member implements Settings {
   static final long TIMEOUT_MILLIS = 1_000;
@@ -58,14 +58,14 @@ final class Member implements Settings {
   final Node self;
   private final Map<Node, FakeWorld.Wire> wires = new HashMap<>();
 
-  /** It is a master without slots. */
+  /** Creates a master without slots. */
   Member(String name) {
     self = new Node(id(name), EnumSet.of(NodeFlag.MYSELF, NodeFlag.MASTER), world.now());
     known.nodes.self(self);
     known.nodes.add(self);
   }
 
-  /** What a process knows that starts from this node's nodes.conf. */
+  /** Returns the state that a restart would load from this node's nodes.conf. */
   Knowledge restarted() throws NodesFileException {
     Knowledge read = new Knowledge(world, host);
     new NodesText(read, false).read(new NodesText(known, false).file(), world);
@@ -76,14 +76,14 @@ final class Member implements Settings {
     return name.repeat(40);
   }
 
-  /** Knows a master that has these slots by that epoch. */
+  /** Adds a master with the given config epoch and slots. */
   Node master(String name, long epoch, int... slots) {
     Node node = node(name, NodeFlag.MASTER);
     has(node, epoch, slots);
     return node;
   }
 
-  /** A master has these slots by that epoch. */
+  /** Assigns a config epoch and slots to a master. */
   void has(Node master, long epoch, int... slots) {
     master.configEpoch = epoch;
     known.heardOf(epoch);
@@ -91,7 +91,7 @@ final class Member implements Settings {
     known.countMasters();
   }
 
-  /** Knows a replica of a master. */
+  /** Adds a replica of {@code master}. */
   Node replica(String name, Node master) {
     Node node = node(name, NodeFlag.REPLICA);
     node.follows(master);
@@ -107,12 +107,12 @@ final class Member implements Settings {
     return node;
   }
 
-  /** What a node was sent, oldest first. */
+  /** The types of the packets sent to a node, oldest first. */
   List<PacketType> sentTo(Node node) {
     return wire(node).sent.stream().map(Packet::type).toList();
   }
 
-  /** What a node was sent last. */
+  /** The last packet sent to a node. */
   Packet lastTo(Node node) {
     return wire(node).sent.getLast();
   }
@@ -121,12 +121,12 @@ final class Member implements Settings {
     return requireNonNull(wires.get(node));
   }
 
-  /** What a replica says when it wants to be voted for. */
+  /** Builds the header of a replica's vote request. */
   static Header request(Node candidate, long epoch, boolean forced) {
     return header(candidate, epoch, forced);
   }
 
-  /** A node answers, and tells of another. */
+  /** Delivers a PONG with one gossip entry. */
   void answered(Node from, Gossip told) {
     Header header = header(from, known.currentEpoch, false);
     Body body = new Body.Nodes(List.of(told), "");
@@ -134,7 +134,10 @@ final class Member implements Settings {
     packetHandler.take(link, new Packet(PacketType.PONG, header, body));
   }
 
-  /** A node answers as the replica of another, whose config epoch it takes to be that. */
+  /**
+   * Delivers a PONG in which {@code from} reports being a replica of {@code master} with the given
+   * config epoch.
+   */
   void answeredAsReplica(Node from, Node master, long configEpoch, int... slots) {
     Header header =
         new Header(

@@ -16,7 +16,7 @@ class NodesTextTest {
   private static final String REPLICA = "67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1";
   private static final String OTHER = "292f8b365bb7edb5e285caf0b7e6ddc7265d2f4f";
 
-  /** As a redis-server 7.0 has written it, with a slot that is on its way. */
+  /** A file written by redis-server 7.0 during a slot migration. */
   private static final String FILE =
       MASTER
           + " 127.0.0.1:7004@17004 master - 0 1797928173667 4 connected 5461-10922\n"
@@ -48,7 +48,7 @@ class NodesTextTest {
     assertThat(self.hostname()).isEqualTo("node2.example.com");
     assertThat(known.currentEpoch).isEqualTo(6);
     assertThat(known.lastVoteEpoch).isEqualTo(5);
-    // The later line has the slot that both lines name.
+    // If two lines claim a slot, the later line wins.
     assertThat(known.slots.owner(5461)).isEqualTo(self);
     assertThat(known.slots.owner(5460)).isNull();
     Node other = Objects.requireNonNull(known.nodes.find(OTHER));

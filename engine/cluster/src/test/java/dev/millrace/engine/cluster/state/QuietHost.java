@@ -4,7 +4,7 @@ import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
 import org.jspecify.annotations.Nullable;
 
-/** A server without keys, clients and listeners. */
+/** A stub server with no keys, clients or subscribers. */
 class QuietHost implements Host {
   private boolean following;
 

@@ -7,7 +7,10 @@ import java.util.BitSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What a master that owns slots 1 and 2 under config epoch 5 may say after a restart. */
+/**
+ * Tests the detection of a peer that restarted with old state. The peer is known to own slots 1 and
+ * 2 with config epoch 5.
+ */
 class RestoredPeersTest {
   private final Node peer = new Member("a").master("b", 5, 1, 2);
 

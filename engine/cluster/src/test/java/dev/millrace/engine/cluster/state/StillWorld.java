@@ -4,7 +4,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A world in which nobody else is, and whose clock stands. */
+/** A stub world with no other nodes and a frozen clock. */
 class StillWorld implements World {
   private final SplittableRandom random = new SplittableRandom(7);
 

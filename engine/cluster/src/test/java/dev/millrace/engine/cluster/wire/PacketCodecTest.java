@@ -140,7 +140,9 @@ class PacketCodecTest {
         .isEqualTo(new Body.Nodes(List.of(), new Extensions(true, Profile.NONE, "", Map.of())));
   }
 
-  /** Whatever comes is read or passed over, and never more is made of it than it is long. */
+  /**
+   * A corrupt packet is either decoded or ignored, and never decodes to more data than it contains.
+   */
   @ParameterizedTest
   @MethodSource("recorded")
   void shouldReadOrPassOverWhatIsDamaged(String name) throws IOException {
@@ -150,7 +152,7 @@ class PacketCodecTest {
     for (int round = 0; round < ROUNDS; round++) {
       byte[] damaged = whole.clone();
       for (int i = random.nextInt(1, 8); i > 0; i--) {
-        // Half of them where the lengths are.
+        // Aim half of the mutations at the first 16 bytes, which hold the length fields.
         int most = random.nextBoolean() ? damaged.length : 16;
         damaged[random.nextInt(most)] = (byte) random.nextInt();
       }

@@ -50,7 +50,8 @@ class RegisterTest {
     assertThat(lead(2, B)).isTrue();
     assertThat(lead(2, C)).isFalse();
 
-    // Who led before may have what nobody else has: it is to catch up first.
+    // The former leader may have unreplicated writes, so it must resync before it is a member
+    // again.
     assertThat(group().members()).containsOnlyKeys("b", "c");
     assertThat(lead(3, A)).isFalse();
   }
@@ -66,8 +67,8 @@ class RegisterTest {
   }
 
   /**
-   * A leader died as it proposed C. Started again it waits for nobody, and writes; were C a member
-   * by now, it could lead without that.
+   * The leader crashes while proposing C. After its restart it commits without waiting for C, so
+   * admitting C late would let C be elected without those writes.
    */
   @Test
   void shouldRefuseWhatAnEarlierIncarnationOfTheLeaderHasProposed() {
@@ -82,7 +83,7 @@ class RegisterTest {
     assertThat(admit(again, group().version(), C)).isTrue();
   }
 
-  /** It was given up meanwhile, and is not waited for. */
+  /** The leader has since dismissed the node, and no longer waits for its ACKs. */
   @Test
   void shouldRefuseAProposalThatComesAfterALaterOne() {
     assertThat(lead(1, A)).isTrue();

@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus.member;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A write in a simulated stream, or a request for an ACK; no other has its number. */
+/** A write or an ACK request in a simulated stream. {@code number} is unique. */
 record Entry(long number, @Nullable String key, @Nullable String value) {
   static @Nullable String valueOf(String key, List<Entry> stream) {
     for (Entry entry : stream.reversed()) {

@@ -83,7 +83,9 @@ class InSyncTest {
     assertThat(inSync.committed(host.nanos)).isEqualTo(50);
   }
 
-  /** Without it another may lead by now, and what is read here may be old. */
+  /**
+   * After a lease expires, another node may have become the leader, so local reads may be stale.
+   */
   @Test
   void shouldTellNothingOnceTheLeaseOfAMemberIsOver() {
     admitB();
@@ -93,7 +95,7 @@ class InSyncTest {
     host.pass(1);
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
 
-    // What it said before it was asked again is no answer to that.
+    // An ACK sent before the new request does not renew the lease.
     ask();
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
     say(host.end);

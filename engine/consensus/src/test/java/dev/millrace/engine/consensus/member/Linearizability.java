@@ -11,14 +11,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether what clients were told of one value could have come from a single server that does one
- * thing after the other, each at some moment between question and answer.
+ * A linearizability checker for a single register: each operation must appear to take effect
+ * atomically between its invocation and its response.
  *
- * <p>The search of Wing and Gong with the memory that Lowe has added: what was tried with the same
- * operations done and the same value is not tried again.
+ * <p>Uses the Wing and Gong search with Lowe's memoization, which skips states that have the same
+ * linearized operations and the same value.
  */
 public final class Linearizability {
-  /** The beginning or the end of an operation, in a list by time. */
+  /** The invocation or response of an operation, in a time-ordered linked list. */
   private static final class Event {
     final int number;
     final Operation operation;
@@ -59,7 +59,7 @@ public final class Linearizability {
 
   private Linearizability() {}
 
-  /** Whether these are possible, from no value on. */
+  /** Whether the history is linearizable, starting from an empty register. */
   public static boolean holds(List<Operation> history) {
     Event head = eventsOf(history);
     BitSet done = new BitSet();
@@ -69,7 +69,7 @@ public final class Linearizability {
     Event at = head.after;
     while (head.after != null) {
       if (at == null || at.isEnd) {
-        // Something must have been done by now that cannot have been: one step back.
+        // Reached the response of an operation that could not be linearized: backtrack.
         if (steps.isEmpty()) {
           return false;
         }
@@ -114,7 +114,7 @@ public final class Linearizability {
       all.add(call);
       all.add(end);
     }
-    // What ends as another begins was there before it.
+    // On equal timestamps, order responses before invocations.
     all.sort(Comparator.comparingLong(Event::time).thenComparing(event -> !event.isEnd));
     Event head = new Event(-1, new Operation(0, 0, null, null), false);
     Event last = head;

@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The judge of all that follows is judged here, by histories whose verdict is known. */
+/** Tests the linearizability checker itself, using histories with known results. */
 class LinearizabilityTest {
   private static final long NEVER = Long.MAX_VALUE;
 
@@ -50,7 +50,7 @@ class LinearizabilityTest {
     assertThat(Linearizability.holds(List.of(read(1, 2, "a"), write(3, 4, "a")))).isFalse();
   }
 
-  /** A real server's answers are accepted, and each of them that is changed is found. */
+  /** Valid random histories are accepted, and rejected once an impossible read is added. */
   @Test
   void shouldJudgeRandomHistoriesOfAServerThatIsRight() {
     for (int seed = 0; seed < 200; seed++) {

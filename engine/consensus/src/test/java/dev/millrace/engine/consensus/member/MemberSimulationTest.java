@@ -8,9 +8,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whatever fails, every history is linearizable; and each rule is needed for that. */
+/**
+ * Checks that histories are linearizable under all simulated faults, and that disabling any one
+ * rule causes a violation.
+ */
 class MemberSimulationTest {
-  /** A thousand failures in both tiers together; for more, {@code -Dconsensus.simulations=…}. */
+  /**
+   * About 1,000 failures across both test tiers. Override with {@code -Dconsensus.simulations=…}.
+   */
   private static final int SIMULATIONS = Integer.getInteger("consensus.simulations", 170);
 
   private static final int SITUATIONS = SIMULATIONS / 8;

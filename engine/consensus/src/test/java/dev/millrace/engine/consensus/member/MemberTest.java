@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A node beside voters that answer at once. */
+/** Tests one node against fake voters that reply immediately. */
 class MemberTest {
   private static final Leader OTHER = new Leader("other", 1, "there:1");
 
@@ -24,7 +24,7 @@ class MemberTest {
   private final Register register = new Register();
   private boolean votersAnswer = true;
 
-  /** What a voter says that lags behind the others. */
+  /** The stale reply of a lagging voter, or null. */
   private @Nullable Answer old;
 
   private final Voters voters =
@@ -81,13 +81,13 @@ class MemberTest {
     return Objects.requireNonNull(register.decide(proposal).group());
   }
 
-  /** A group that another node leads, and this one is a member of. */
+  /** Creates a group with another node as leader and this node as an in-sync replica. */
   private void followOther() {
     Group led = propose(new Proposal.Lead("g", "id", 1, OTHER, false));
     propose(new Proposal.Admit("g", "id", led.version(), OTHER, "self", "here:1"));
   }
 
-  /** The leader confirms this node's data, and is lost. */
+  /** The leader verifies this node's data, and then the link goes down. */
   private void confirm(Member member) {
     host.verdict = Verdict.OK;
     host.silence = 0;
@@ -99,7 +99,7 @@ class MemberTest {
     propose(new Proposal.Stand("g", "id", group().epoch(), node, offset));
   }
 
-  /** A member that has restarted with that much, while its leader is down. */
+  /** Creates a member that restarted at offset {@code end} while its leader is down. */
   private Member restarted(long end) {
     host.end = end;
     host.durable = end;
@@ -355,7 +355,7 @@ class MemberTest {
     assertThat(member.state()).isEqualTo(Member.State.LEADING);
   }
 
-  /** It may have promised to, in its earlier incarnation as well. */
+  /** The node may have granted a lease, possibly before a restart. */
   @Test
   void shouldTakeNoLeadersPlaceBeforeTheLeaseIsOver() {
     followOther();
@@ -394,7 +394,10 @@ class MemberTest {
     assertThat(register.find("g")).extracting(Group::leader).isEqualTo(OTHER);
   }
 
-  /** It would give up what it has told clients, or confirmed to a leader, since that one led. */
+  /**
+   * Following a stale leader would discard writes that this node has since acknowledged to clients
+   * or to a newer leader.
+   */
   @Test
   void shouldFollowNoLeaderOfOldWhenItIsStartedAgain() {
     followOther();

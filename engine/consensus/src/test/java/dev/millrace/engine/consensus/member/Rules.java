@@ -8,12 +8,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of {@link Member} that a simulation can leave out, each with the situation that needs
- * it. The commit offset recorded by the voters and the roll call are second defences behind many of
- * them, so they are left out together with any rule.
+ * The rules of {@link Member} that a simulation can disable, each with a scenario that depends on
+ * it. The voters' recorded commit offset and the roll call are fallbacks for many rules, so they
+ * are disabled along with the rule under test.
  */
 enum Rules {
-  /** None is left out. */
+  /** All rules are enabled. */
   ALL(run -> run.run(6)),
   TOLD_WHAT_ALL_HAVE(run -> run.run(6)),
   WAITED_FOR_BEFORE_IT_IS_A_MEMBER(run -> new Situations(run).cutPower()),
@@ -48,12 +48,12 @@ enum Rules {
     this.situation = situation;
   }
 
-  /** Runs this rule's situation without the rule {@code without}. */
+  /** Runs this rule's scenario with the rule {@code without} disabled. */
   Simulation run(long seed, Rules without) {
     return situation.apply(new Simulation(seed, without));
   }
 
-  /** The voters, without this rule. */
+  /** Creates the voters' state machine with this rule disabled. */
   Register register() {
     return new Register() {
       @Override
@@ -71,7 +71,7 @@ enum Rules {
     };
   }
 
-  /** A node, without this rule. */
+  /** Creates a node with this rule disabled. */
   Member member(long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
     return new Member("main", timeoutMillis, identity, host, voters) {
       @Override
@@ -155,7 +155,8 @@ enum Rules {
 
       @Override
       long confirmed(Follower follower) {
-        // A lease that needs an fsync also keeps a slow disk from being admitted.
+        // Requiring an fsync for the lease would also keep a slow follower from being admitted,
+        // masking the admission rules.
         return switch (Rules.this) {
           case A_LEASE_NEEDS_AN_FSYNC,
               WAITED_FOR_BEFORE_IT_IS_A_MEMBER,

@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus.member;
 
 import org.jspecify.annotations.Nullable;
 
-/** A follower that has said what a test says. */
+/** A stub follower whose acknowledged offsets are set by the test. */
 class Said implements Follower {
   private final String node;
   private final String address;

@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.following.AckSender;
 import dev.millrace.engine.replication.AckReceiver;
 
-/** A connection by which one node follows another. */
+/** A simulated replication link from a follower to its leader. */
 final class SimulatedLink implements Follower {
   final SimulatedNode from;
   final Message.Hello hello;

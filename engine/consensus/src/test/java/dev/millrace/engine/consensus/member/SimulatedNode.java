@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server with a stream, a disk that fsyncs it in its own time, and links to other nodes. Replies
- * pass through the real reply gate, and ACKs are timed, built and accounted for by the real code.
+ * A simulated server with a replication stream, asynchronous fsyncs and links to other nodes. It
+ * uses the production code for the reply gate and for sending and tracking ACKs.
  */
 final class SimulatedNode extends SimulatedProcess implements PlainHost {
   /** Acknowledges nothing. */
@@ -34,16 +34,16 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   static final long MILLI = 1_000_000;
   private static final long TICK = 100 * MILLI;
 
-  /** What a snapshot of its volume holds. */
+  /** A snapshot of the node's volume. */
   record Disk(NodeIdentity identity, List<Entry> log) {}
 
   long timeoutMillis = Simulation.TIMEOUT_MILLIS;
   int priority = Profile.UNKNOWN.priority();
 
-  /** What each fsync takes in addition. */
+  /** Extra latency added to each fsync. */
   long fsyncNanos;
 
-  /** The link delivers nothing more, and the voters do not reply; all else works. */
+  /** Whether replication and voter replies are stalled, while everything else works. */
   boolean isStreamStuck;
 
   private final int number;
@@ -51,12 +51,12 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
 
   private final SplittableRandom random;
 
-  // On its disk.
+  // Persistent state.
   private NodeIdentity identity;
   private List<Entry> log = new ArrayList<>();
   private int forced;
 
-  // In its memory, and gone with its process.
+  // Volatile state, lost in a crash.
   private @Nullable Member member;
 
   private final List<SimulatedLink> attached = new ArrayList<>();
@@ -90,7 +90,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     return "node" + number + "disk" + disks;
   }
 
-  // What befalls it.
+  // Lifecycle and faults
 
   void start() {
     identity = identity.startedAgain(random.nextLong(1, 1_000_000), timeoutMillis);
@@ -106,12 +106,12 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     every(5 * MILLI, this::pump);
   }
 
-  /** The process ends, and with it what was not forced to the disk. */
+  /** Crashes the process, losing all writes that were not fsynced. */
   void kill() {
     member = null;
     endIncarnation();
     log = new ArrayList<>(log.subList(0, forced));
-    // Its clients time out.
+    // Held replies are dropped, so their clients time out.
     replies = new GatedReplies(DOWN);
     attached.forEach(one -> one.closed = true);
     attached.clear();
@@ -119,7 +119,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     isMaster = false;
   }
 
-  /** The disk is another one, without anything on it. */
+  /** Replaces the disk with an empty one. */
   void loseDisk() {
     boolean isAnother = world.rules != Rules.ANOTHER_LOG_IS_ANOTHER_NODE;
     identity = isAnother ? new NodeIdentity(newName(), 0, "", 0) : identity;
@@ -141,7 +141,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     forced = log.size();
   }
 
-  /** An empty master that knows nothing of the group runs at this address. */
+  /** Starts an empty master at this address that is not part of the group. */
   void startAsStranger() {
     isMaster = true;
   }
@@ -173,7 +173,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     }
   }
 
-  /** A pause during which the other nodes are told that this one is busy. */
+  /** Simulates a long command: pauses the node while it sends busy notices to its peers. */
   void runLongCommand(long nanos) {
     Member busy = member;
     if (busy == null || isPaused()) {
@@ -190,13 +190,13 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     time.afterNanos(nanos - 1, () -> busy.peers().wasBusy(nanos));
   }
 
-  /** The disk takes nothing for a while, which the server may know or not. */
+  /** Stalls fsyncs for {@code nanos}. {@code isKnown} sets whether the server detects the stall. */
   void slowDisk(long nanos, boolean isKnown) {
     slowDiskUntil = time.nanos() + nanos;
     knowsOfDisk = isKnown;
   }
 
-  /** Those who cannot reach each other know it. */
+  /** Closes the replication links that cross a partition. */
   void breakConnections() {
     for (SimulatedLink one : attached) {
       one.closed |= !world.reaches(number, one.from.number);
@@ -224,14 +224,14 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     replies.release(leads() || !world.followerReads ? end() : 0);
   }
 
-  // What clients ask it.
+  // Client requests
 
   /**
-   * A client's command.
+   * Runs a client command.
    *
-   * @param value to be written; null for a read
-   * @param answer told what was read, and whether it is known to have been done
-   * @return why it was refused, or null
+   * @param value the value to write, or null for a read
+   * @param answer receives the value read and whether the outcome is known
+   * @return the error if the command was rejected, otherwise null
    */
   @Nullable String ask(String key, @Nullable String value, Answered answer) {
     Member asked = member;
@@ -261,12 +261,12 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     return null;
   }
 
-  /** Told how a command has ended. */
+  /** Receives the outcome of a command. */
   interface Answered {
     void told(boolean known, @Nullable String read);
   }
 
-  // The stream, from node to node.
+  // Replication
 
   private void pump() {
     long size = log.size();
@@ -301,7 +301,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     deliver(to, () -> to.from.receive(to, from, next));
   }
 
-  /** Brings something over a connection in order, or breaks it. */
+  /** Delivers a message in order, unless the link closes first. */
   private void deliver(SimulatedLink by, Runnable message) {
     time.afterNanos(
         MILLI,
@@ -374,7 +374,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
       refused(greeting, verdict);
       return;
     }
-    // Back to where the two streams part, and on from there.
+    // Roll back to the divergence point and resume from there.
     int common = Entry.commonPrefix(log, to.log);
     log = new ArrayList<>(log.subList(0, common));
     forced = Math.min(forced, common);
@@ -406,7 +406,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     followed = null;
   }
 
-  // What the member asks of its server.
+  // Host implementation
 
   @Override
   public long end() {

@@ -4,7 +4,10 @@ import dev.millrace.engine.simulation.Timeline;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A process with a clock of its own, whose work waits during a pause and ends with a crash. */
+/**
+ * A simulated process with its own clock. Scheduled work is deferred during a pause and dropped by
+ * a crash.
+ */
 abstract class SimulatedProcess {
   final Timeline time;
   private long incarnations;
@@ -16,7 +19,7 @@ abstract class SimulatedProcess {
     this.time = time;
   }
 
-  /** The end of a round of its executor. */
+  /** Called at the end of each executor round. */
   abstract void roundEnded();
 
   final void beginIncarnation(double rate) {
@@ -62,7 +65,7 @@ abstract class SimulatedProcess {
         });
   }
 
-  /** Work that only this incarnation does, and not while it is paused. */
+  /** Wraps work so that it is dropped after a crash and deferred during a pause. */
   final <T> Consumer<@Nullable T> inThisIncarnation(Consumer<@Nullable T> work) {
     long alive = incarnations;
     return new Consumer<>() {
@@ -81,7 +84,7 @@ abstract class SimulatedProcess {
     };
   }
 
-  /** The first of two replies counts, and only for the incarnation that has asked. */
+  /** Wraps a callback so that only its first call runs, and only in the current incarnation. */
   final <T> Consumer<@Nullable T> once(Consumer<@Nullable T> then) {
     boolean[] answered = {false};
     return inThisIncarnation(answer -> {

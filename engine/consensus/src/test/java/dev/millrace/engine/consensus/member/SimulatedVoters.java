@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Voters that agree, over a network that loses questions and answers and brings some very late.
- * What they tell without a vote may be old.
+ * Models the voters as one consistent state machine behind a network that drops and delays
+ * messages. Reads that skip consensus may be stale.
  */
 final class SimulatedVoters {
   private static final long MILLI = 1_000_000;
@@ -19,7 +19,7 @@ final class SimulatedVoters {
 
   final Register register;
 
-  /** Whether no request is lost or late. */
+  /** Disables random message loss and long delays. */
   boolean isReliable;
 
   private final Timeline time;
@@ -32,7 +32,7 @@ final class SimulatedVoters {
     this.random = random;
   }
 
-  /** The voters as one node reaches them. */
+  /** Returns the given node's connection to the voters. */
   Voters from(SimulatedNode node) {
     return new Voters() {
       @Override

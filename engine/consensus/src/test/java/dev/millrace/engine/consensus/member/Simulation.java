@@ -12,9 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes, their voters and some clients, for a while in which processes are killed and paused,
- * networks parted, disks lost and slow, and clocks run at speeds of their own. All of it follows
- * from a seed.
+ * A seeded, deterministic simulation of three nodes, their voters and several clients under
+ * crashes, pauses, partitions, lost or slow disks, and clock drift.
  */
 final class Simulation {
   static final long TIMEOUT_MILLIS = 500;
@@ -31,7 +30,10 @@ final class Simulation {
   /** {@code min-replicas-to-write}. */
   int copiesWanted;
 
-  /** A node at which clients only read, so that no held write delays a stale read; -1 for none. */
+  /**
+   * The index of a node that receives only reads, so that held writes cannot hide a stale read; -1
+   * for none.
+   */
   int onlyReadAt = -1;
 
   /** {@code consensus-follower-reads}. */
@@ -44,7 +46,7 @@ final class Simulation {
   private final Map<String, List<Operation>> history = new HashMap<>();
   private final List<String> notes = new ArrayList<>();
 
-  // Nodes and voters that are on the side of few; empty while the network is whole.
+  // The nodes and voters on the minority side of the partition; empty if there is no partition.
   private List<Integer> apart = List.of();
   private int written;
   private long numbers;
@@ -65,7 +67,7 @@ final class Simulation {
     }
   }
 
-  /** Runs a number of failures, and then a time without any. */
+  /** Injects the given number of failures, followed by a fault-free period. */
   Simulation run(int failures) {
     followerReads = random.nextBoolean();
     begin();
@@ -104,12 +106,12 @@ final class Simulation {
     return group != null && group.has(node.name());
   }
 
-  /** How many lines of the story contain this text. */
+  /** Counts the trace lines that contain this text. */
   long count(String text) {
     return notes.stream().filter(line -> line.contains(text)).count();
   }
 
-  /** Clients send nothing from now on. */
+  /** Stops all client requests. */
   void silenceClients() {
     areClientsSilent = true;
   }
@@ -133,7 +135,10 @@ final class Simulation {
     }
   }
 
-  /** Passes the time until a node leads, but not as long as a roll call waits for the absent. */
+  /**
+   * Advances time until there is a leader, but for less than the roll call's timeout for absent
+   * members.
+   */
   void awaitLeader() {
     for (int i = 0; i < 10 && nodes.stream().noneMatch(SimulatedNode::leads); i++) {
       pass(1_000);
@@ -213,7 +218,7 @@ final class Simulation {
         }
         part(apart);
         if (random.nextBoolean()) {
-          // Some networks tell at once that a connection is gone.
+          // Sometimes the partition resets connections instead of silently dropping packets.
           nodes.forEach(SimulatedNode::breakConnections);
         }
         time.afterNanos(random.nextLong(4_000 * MILLI), () -> apart = List.of());
@@ -239,14 +244,17 @@ final class Simulation {
     }
   }
 
-  /** Whether another member has all that this one has told: no group survives the loss of all. */
+  /**
+   * Whether another in-sync member exists. No group can survive losing the disks of all its
+   * members.
+   */
   private boolean isSpare(SimulatedNode node) {
     Group group = voters.register.find("main");
     return group != null
         && nodes.stream().anyMatch(other -> other != node && group.has(other.name()));
   }
 
-  /** A number that nobody was given before. */
+  /** Returns a unique entry number. */
   long nextNumber() {
     numbers++;
     return numbers;
@@ -264,7 +272,7 @@ final class Simulation {
     notes.add(TimeUnit.NANOSECONDS.toMillis(time.nanos()) + " " + text);
   }
 
-  /** A client asks one node, and then another, or the same again, without an end. */
+  /** Runs a client loop: sends a command, then schedules the next for the same or another node. */
   private void ask(int target) {
     written++;
     String value = random.nextInt(5) < 2 && target != onlyReadAt ? "v" + written : null;
@@ -306,7 +314,7 @@ final class Simulation {
     time.afterNanos(random.nextLong(millis * MILLI) + MILLI, () -> ask(target));
   }
 
-  /** Notes what became of one question, whether it is answered or not. */
+  /** Records the outcome of one request, including a timeout. */
   private final class OneAnswer implements SimulatedNode.Answered {
     private final String key;
     private final @Nullable String value;
@@ -322,7 +330,7 @@ final class Simulation {
       time.afterNanos(2_000 * MILLI, () -> told(false, null));
     }
 
-    /** It was not done: no part of the history. */
+    /** A rejected command had no effect, so it is left out of the history. */
     void refused() {
       if (!over) {
         over = true;
@@ -357,8 +365,8 @@ final class Simulation {
   }
 
   /**
-   * Whether the nodes serve again once nothing fails any more. They cannot where the last member
-   * has lost its disk: a leader may, just as the voters get to hear that it goes on alone.
+   * Whether the group serves again after the faults end. A group whose last member lost its disk is
+   * exempt; that can happen to a leader just as it dismisses its last follower.
    */
   boolean servesIfItCan() {
     Group group = voters.register.find("main");
@@ -370,7 +378,7 @@ final class Simulation {
     return history.values().stream().mapToInt(List::size).sum();
   }
 
-  /** What has happened, a line each. */
+  /** The event trace, one event per line. */
   String story() {
     return String.join("\n", notes);
   }

@@ -4,7 +4,7 @@ import dev.millrace.engine.consensus.group.Group;
 import java.util.List;
 import java.util.Objects;
 
-/** Sequences of failures and of operators' actions that random ones would rarely produce. */
+/** Scripted sequences of failures and operator actions that random testing would rarely produce. */
 final class Situations {
   private static final int NODES = Simulation.NODES;
 
@@ -15,7 +15,7 @@ final class Situations {
     world.think(20);
   }
 
-  /** The leader with 0, its followers with 1 and 2. */
+  /** Returns the leader for 0, and its followers for 1 and 2. */
   private SimulatedNode node(int afterLeader) {
     return world.nodes().get((world.leader() + afterLeader) % NODES);
   }
@@ -31,7 +31,10 @@ final class Situations {
     return world;
   }
 
-  /** The leader is partitioned from all but its clients, and learns it as late as can be. */
+  /**
+   * The leader is partitioned from everything but its clients, and detects that as late as
+   * possible.
+   */
   Simulation cutLeadersOff() {
     world.begin();
     node(1).kill();
@@ -46,7 +49,9 @@ final class Situations {
     return world;
   }
 
-  /** Two leaders are lost; then a node leads that was partitioned since before the first loss. */
+  /**
+   * Two leaders fail in a row, and then a node that was partitioned throughout becomes the leader.
+   */
   Simulation loseLeadersInPairs() {
     world.think(8);
     world.begin();
@@ -71,7 +76,7 @@ final class Situations {
     return world;
   }
 
-  /** The power fails, and the first node to return had rejoined with a slow disk just before. */
+  /** A node with a slow disk rejoins just before a power cut, and is the first to restart. */
   Simulation cutPower() {
     world.begin();
     for (int i = 0; i < 3; i++) {
@@ -89,7 +94,9 @@ final class Situations {
     return world;
   }
 
-  /** A restarted leader meets a follower that has the stream in memory only; the power fails. */
+  /**
+   * A follower syncs with a restarted leader but has not fsynced the stream when the power fails.
+   */
   Simulation admitSlowDisk() {
     world.begin();
     SimulatedNode leader = node(0);
@@ -134,7 +141,7 @@ final class Situations {
     return recover();
   }
 
-  /** After a power failure the first node to return is on a snapshot of its volume. */
+  /** After a power cut, the first node restarts from an old snapshot of its volume. */
   Simulation restoreSnapshot() {
     world.begin();
     SimulatedNode restored = node(world.anyOf(NODES));
@@ -148,7 +155,10 @@ final class Situations {
     return world.requireService();
   }
 
-  /** The same with a snapshot that is newer than the commit offset that the voters have. */
+  /**
+   * After a power cut, the first node restarts from a volume snapshot that is newer than the
+   * voters' recorded commit offset.
+   */
   Simulation restoreLastMoment() {
     startAloneOnRecentSnapshot();
     world.pass(5_000);
@@ -172,7 +182,10 @@ final class Situations {
     return world;
   }
 
-  /** The nodes are stopped in turn, and the last one returns on a snapshot from just before. */
+  /**
+   * The nodes shut down one by one, and the last is restored from a snapshot taken just before its
+   * shutdown.
+   */
   Simulation restoreAfterPlannedStop() {
     world.voters.isReliable = true;
     world.begin();
@@ -190,7 +203,7 @@ final class Situations {
 
   private SimulatedNode startAloneOnRecentSnapshot() {
     world.begin();
-    // Only another in-sync replica can recognise so recent a snapshot.
+    // Only another in-sync replica can detect that such a recent snapshot is stale.
     for (int i = 0; i < 100 && world.nodes().stream().filter(world::isMember).count() < 2; i++) {
       world.pass(100);
     }
@@ -248,7 +261,7 @@ final class Situations {
     return world.requireService();
   }
 
-  /** A rolling restart over a sound network: no stop pauses the writes for long. */
+  /** A rolling restart on a healthy network must pause writes only briefly. */
   Simulation restartInTurn() {
     world.voters.isReliable = true;
     world.begin();

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** A server in which nothing happens but what a test says. */
+/** A passive stub server whose state is set by the test. */
 class StillHost implements PlainHost {
   long nanos;
   long end;

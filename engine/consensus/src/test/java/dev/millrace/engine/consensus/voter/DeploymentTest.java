@@ -16,7 +16,7 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status.Code;
 import org.junit.jupiter.api.Test;
 
-/** The voter A, among B and C, and what it makes of its callers. */
+/** Tests which Raft calls voter A accepts, in a deployment with voters B and C. */
 class DeploymentTest {
   private static final ReplicaOf A = new ReplicaOf("a", 1);
   private static final ReplicaOf B = new ReplicaOf("b", 1);

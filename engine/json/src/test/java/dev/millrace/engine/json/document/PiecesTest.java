@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A change to a large document costs what it touches. */
+/** Tests that editing a large document rewrites only the affected pieces. */
 class PiecesTest {
   @Test
   void anEditShouldReplaceOnlyThePieceThatItTouches() {

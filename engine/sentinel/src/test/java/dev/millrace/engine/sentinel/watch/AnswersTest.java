@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What SENTINEL answers about servers that are there, and what its commands change. */
+/** Tests the replies and effects of SENTINEL subcommands while the monitored servers are up. */
 class AnswersTest {
   private final FakeWorld world =
       FakeWorld.watching("myid " + "0".repeat(40), "monitor m 10.0.0.1 6379 2");

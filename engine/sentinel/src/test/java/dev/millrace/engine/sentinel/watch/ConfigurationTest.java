@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The directives of a Sentinel: what is written is read again, and errors have Redis' words. */
+/** Tests that Sentinel directives round-trip, and that error messages match those of Redis. */
 class ConfigurationTest {
   private static final String ID = "1".repeat(40);
 

@@ -6,7 +6,7 @@ import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to a {@link FakeServer}; what is said arrives when the world settles. */
+/** A connection to a {@link FakeServer}. Messages are delivered by {@link FakeWorld#settle}. */
 final class FakeConnection implements Connection {
   static final String LOCAL = "10.0.0.99";
 

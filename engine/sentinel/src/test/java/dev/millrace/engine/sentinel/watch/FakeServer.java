@@ -8,16 +8,16 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A Redis server, or another Sentinel, as far as a Sentinel sees it. */
+/** A fake Redis server or peer Sentinel. */
 final class FakeServer {
   final String ip;
   final int port;
   final List<FakeConnection> connections = new ArrayList<>();
 
-  /** All that it was told but PING and INFO. */
+  /** All commands received, except PING and INFO. */
   final List<String> heard = new ArrayList<>();
 
-  /** Answers that differ from the usual, by the command's first word. */
+  /** Reply overrides, by command name. */
   final Map<String, Function<List<String>, Reply>> answers = new HashMap<>();
 
   boolean isUp = true;
@@ -37,7 +37,7 @@ final class FakeServer {
     this.runId = String.format("%40s", ip.replace(".", "") + port).replace(' ', '0');
   }
 
-  /** Follows a master, which lists it. */
+  /** Makes this server a replica of {@code master}, and adds it to that master's INFO. */
   FakeServer follow(FakeServer master) {
     masterHost = master.ip;
     masterPort = master.port;
@@ -49,12 +49,12 @@ final class FakeServer {
     masterHost = "";
   }
 
-  /** Answers a command in another way than usual. */
+  /** Overrides the reply to a command. */
   void answer(String word, Reply reply) {
     answers.put(word, words -> reply);
   }
 
-  /** Is another Sentinel, which votes for whoever asks first. */
+  /** Makes this server act as a Sentinel that votes for the first candidate in each epoch. */
   FakeServer watch(boolean seesMasterDown) {
     Map<String, String> votes = new HashMap<>();
     answers.put(
@@ -72,7 +72,7 @@ final class FakeServer {
     return this;
   }
 
-  /** Its process ends. */
+  /** Simulates the exit of the process. */
   void stop() {
     isUp = false;
     connections.forEach(connection -> connection.lose("Connection closed"));
@@ -87,7 +87,7 @@ final class FakeServer {
     }
   }
 
-  /** What it was told that begins so, and forgets all. */
+  /** Returns the received commands with this prefix, and clears all recorded commands. */
   List<String> takeHeard(String start) {
     List<String> taken = heard.stream().filter(one -> one.startsWith(start)).toList();
     heard.clear();

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one Sentinel has from outside: a time that passes when it is told to, servers that
- * answer as they are set up, and a disk that can be slow or full.
+ * The fake environment of one Sentinel: a manual clock, scripted servers, and a disk that can be
+ * slow or full.
  */
 final class FakeWorld implements World {
   private Level logLevel = Level.NOTICE;
@@ -27,7 +27,7 @@ final class FakeWorld implements World {
   long now = 1_700_000_000_000L;
   int random;
 
-  /** Everything told, as type and text. */
+  /** All emitted events, as type and text. */
   final List<String> events = new ArrayList<>();
 
   final List<String> log = new ArrayList<>();
@@ -38,7 +38,9 @@ final class FakeWorld implements World {
   boolean hasCrashed;
   String password = "";
 
-  /** What is on disk, and whether writing waits until {@link #finishSaving}, or fails. */
+  /**
+   * The saved configuration. The fields below make saves fail, or wait for {@link #finishSaving}.
+   */
   List<List<String>> disk = List.of();
 
   int saves;
@@ -53,7 +55,7 @@ final class FakeWorld implements World {
     sentinel = new Sentinel(this);
   }
 
-  /** A Sentinel that watches, configured by directives. */
+  /** Creates and starts a Sentinel with these directives. */
   static FakeWorld watching(String... directives) {
     FakeWorld world = new FakeWorld();
     world.configure(directives);
@@ -69,12 +71,12 @@ final class FakeWorld implements World {
     sentinel.configure(lines);
   }
 
-  /** A server that is up from now on. */
+  /** Returns the fake server at this address, creating it if needed. */
   FakeServer server(String ip, int port) {
     return servers.computeIfAbsent(ip + ":" + port, where -> new FakeServer(ip, port));
   }
 
-  /** Another Sentinel that has said hello. */
+  /** Adds a peer Sentinel and delivers its hello message. */
   FakeServer peer(String ip, String master) {
     FakeServer peer = server(ip, PORT);
     sentinel.hello(ip + "," + PORT + "," + peer.runId + ",0," + master + ",10.0.0.1,6379,0");
@@ -82,7 +84,7 @@ final class FakeWorld implements World {
     return peer;
   }
 
-  /** Lets time pass, as the Sentinel's own server would. */
+  /** Advances the clock, ticking the Sentinel as the real server does. */
   void pass(long millis) {
     long end = now + millis;
     while (now < end) {
@@ -92,14 +94,14 @@ final class FakeWorld implements World {
     }
   }
 
-  /** Lets everything arrive that is under way. */
+  /** Delivers all pending messages and callbacks. */
   void settle() {
     while (!soon.isEmpty()) {
       soon.remove().run();
     }
   }
 
-  /** The answer to SENTINEL. */
+  /** Runs a SENTINEL subcommand and returns the reply. */
   Reply ask(String... words) {
     List<Reply> answers = new ArrayList<>();
     sentinel.answer(List.of(words), answers::add);
@@ -107,7 +109,7 @@ final class FakeWorld implements World {
     return answers.getFirst();
   }
 
-  /** The value of a field in the answer to SENTINEL. */
+  /** Runs a SENTINEL subcommand and returns one field of the reply. */
   String field(String name, String... words) {
     Reply reply = ask(words);
     if (reply instanceof Reply.Items(List<Reply> all)) {
@@ -119,7 +121,7 @@ final class FakeWorld implements World {
         : "no field in " + reply;
   }
 
-  /** The events whose types begin so, and forgets all. */
+  /** Returns the events of the given types, and clears all recorded events. */
   List<String> takeEvents(String... types) {
     List<String> taken =
         events.stream()

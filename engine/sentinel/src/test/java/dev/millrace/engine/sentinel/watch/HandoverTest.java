@@ -6,7 +6,9 @@ import dev.millrace.engine.client.Reply;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** SENTINEL FAILOVER of a master that is up: it hands over by itself, where it can. */
+/**
+ * Tests SENTINEL FAILOVER of a live master, which uses the master's FAILOVER command when possible.
+ */
 class HandoverTest {
   private static final String ORDER = "FAILOVER TO 10.0.0.2 6379 TIMEOUT 5000";
   private static final String AT_MASTER = "master m 10.0.0.1 6379";

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What other Sentinels say, and what this one tells them. */
+/** Tests sending and receiving Sentinel hello messages. */
 class HellosTest {
   private static final String ID = "1".repeat(40);
   private static final String MY_ID = "0".repeat(40);

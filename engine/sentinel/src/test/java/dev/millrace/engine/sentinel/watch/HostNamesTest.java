@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Servers that are known by names are found wherever these lead. */
+/** Tests the monitoring of servers that are configured by host name. */
 class HostNamesTest {
   private static FakeWorld watching(String... more) {
     FakeWorld world = new FakeWorld();

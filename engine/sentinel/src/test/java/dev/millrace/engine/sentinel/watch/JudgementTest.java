@@ -6,7 +6,7 @@ import dev.millrace.engine.client.Reply;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who is down, for one Sentinel and for enough of them. */
+/** Tests subjective (SDOWN) and objective (ODOWN) failure detection. */
 class JudgementTest {
   private static final String SDOWN = "+sdown master m 10.0.0.1 6379";
   private static final String UP_AGAIN = "-sdown master m 10.0.0.1 6379";

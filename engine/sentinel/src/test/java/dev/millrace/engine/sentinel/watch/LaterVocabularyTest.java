@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What Valkey and Redis 7.2 have added to SENTINEL. */
+/** Tests the SENTINEL features added by Valkey and Redis 7.2. */
 class LaterVocabularyTest {
   private final FakeWorld world = new FakeWorld();
   private final Sentinel sentinel = world.sentinel;

@@ -6,7 +6,9 @@ import dev.millrace.engine.client.Reply;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A master that comes back without its data is replaced before its replicas are emptied. */
+/**
+ * A master that restarts without its data is failed over before a full sync empties its replicas.
+ */
 class LostDataTest {
   private static final String LOST = "+master-lost-data master m 10.0.0.1 6379";
   private static final String SAVES = "repl_keep_replaced_datasets:3";
@@ -25,7 +27,7 @@ class LostDataTest {
     world.events.clear();
   }
 
-  /** It starts again, with a history that has nothing to do with the one before. */
+  /** Restarts the master with a new replication ID. */
   private void restartMaster(String history, long offset) {
     master.stop();
     master.isUp = true;
@@ -47,7 +49,10 @@ class LostDataTest {
         .anyMatch(program -> program.words().get(1).equals("+master-lost-data"));
   }
 
-  /** Whether the former master, once it reports these fields and a key, is made a replica. */
+  /**
+   * Fails over, restarts the former master with one key and these INFO fields, and returns whether
+   * it is made a replica.
+   */
   private boolean rejoinsAfterAFailover(long millisLater, String fields) {
     emptied.stop();
     full.answers.put(

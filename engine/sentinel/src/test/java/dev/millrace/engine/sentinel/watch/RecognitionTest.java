@@ -6,7 +6,7 @@ import dev.millrace.engine.client.Reply;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which new process at a replica's address is reconfigured. */
+/** Tests when a new process at a known replica's address is reconfigured as a replica. */
 class RecognitionTest {
   private static final String OURS = "a".repeat(40);
   private static final String MILLRACE = "millrace_version:1\r\n";
@@ -19,7 +19,10 @@ class RecognitionTest {
     return "# Keyspace\r\n" + (count == 0 ? "" : "db0:keys=" + count + ",expires=0\r\n");
   }
 
-  /** The replica, which reported {@code before}, gives way to a master with another history. */
+  /**
+   * Replaces the replica with a master that has a different replication ID. The arguments are extra
+   * INFO fields for the old and the new process.
+   */
   private void replace(String before, String after) {
     world.hosts.put("b.example", there.ip);
     world.configure(

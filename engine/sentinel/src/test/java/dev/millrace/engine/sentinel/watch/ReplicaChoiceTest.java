@@ -6,7 +6,7 @@ import dev.millrace.engine.client.Reply;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Which replica becomes the master. */
+/** Tests the selection of the replica to promote. */
 class ReplicaChoiceTest {
   private final FakeWorld world = FakeWorld.watching("monitor m 10.0.0.1 6379 2");
   private final FakeServer master = world.server("10.0.0.1", 6379);
@@ -14,7 +14,7 @@ class ReplicaChoiceTest {
   private final FakeServer second = world.server("10.0.0.3", 6379).follow(master);
   private final FakeServer third = world.server("10.0.0.4", 6379).follow(master);
 
-  /** Who is chosen; null for nobody. */
+  /** Starts a failover and returns the selected replica, or null. */
   private @Nullable FakeServer chosen() {
     world.pass(12_000);
     world.events.clear();

@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Replicas are found, set right where they follow the wrong one, and known once each. */
+/** Tests the discovery, reconfiguration and deduplication of replicas. */
 class ReplicasTest {
   private static final String AT_MASTER = " @ m 10.0.0.1 6379";
   private static final String REPLICA = " slave 10.0.0.2:6379 10.0.0.2 6379" + AT_MASTER;

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Users' programs are called in order, not too many at once, and again where they ask for it. */
+/**
+ * Tests the ordering, concurrency limit and retries of notification and reconfiguration scripts.
+ */
 class ScriptsTest {
   private final FakeWorld world = new FakeWorld();
   private final Clock clock = new Clock(world);

@@ -7,7 +7,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A master that is gone is replaced by its best replica, and everybody is told. */
+/**
+ * Tests automatic failover: promotion of the best replica, reconfiguration of the others, and the
+ * emitted events.
+ */
 class SentinelFailoverTest {
   private final FakeWorld world =
       FakeWorld.watching(
@@ -82,7 +85,7 @@ class SentinelFailoverTest {
             List.of("known-replica", "m", "10.0.0.1", "6379"));
   }
 
-  /** Lets the master die, and the second replica lead in its place. */
+  /** Stops the master and completes the promotion of the second replica. */
   private void replaceMaster() {
     world.events.clear();
     master.stop();

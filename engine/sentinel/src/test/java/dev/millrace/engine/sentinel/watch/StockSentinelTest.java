@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Answers and configuration are those of a stock Sentinel. */
+/** Compares replies and the saved configuration with those of a stock Sentinel. */
 @Timeout(60)
 @Tag("server")
 class StockSentinelTest {
-  /** Fields that tell how long ago something was, or how busy a connection is. */
+  /** Timing-dependent fields, which are excluded from the comparison. */
   private static final Set<String> VARYING =
       Set.of(
           "link-pending-commands",
@@ -66,7 +66,7 @@ class StockSentinelTest {
         "sentinel-pass theirs");
   }
 
-  /** Both have told a script that they watch, and these calls are over. */
+  /** Waits until both Sentinels have finished the notification scripts triggered at startup. */
   @BeforeAll
   static void settle() {
     OURS.pass(100);
@@ -193,7 +193,7 @@ class StockSentinelTest {
     assertThat(STOCK.directives()).containsExactlyElementsOf(DIRECTIVES);
   }
 
-  /** A reply with the type of each of its parts. */
+  /** Renders a reply with the type of each element. */
   private static String show(@Nullable Object reply) {
     return switch (reply) {
       case null -> "nothing";

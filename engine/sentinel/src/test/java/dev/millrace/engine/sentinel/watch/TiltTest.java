@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** After a jump of the clock a Sentinel only looks on for a while. */
+/**
+ * Tests TILT mode: after a clock jump, a Sentinel keeps monitoring but temporarily takes no action.
+ */
 class TiltTest {
   private final FakeWorld world =
       FakeWorld.watching("monitor m 10.0.0.1 6379 1", "down-after-milliseconds m 1000");

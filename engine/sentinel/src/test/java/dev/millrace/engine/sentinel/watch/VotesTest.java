@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A Sentinel votes once in an epoch, whatever happens to it, and leads only with enough votes. */
+/**
+ * Tests leader election: a Sentinel votes at most once per epoch, even across restarts, and needs a
+ * majority to lead.
+ */
 class VotesTest {
   private static final String ONE = "1".repeat(40);
   private static final String OTHER = "2".repeat(40);

@@ -41,7 +41,7 @@ public final class Device {
     this.sleepNanos = sleepNanos;
   }
 
-  /** Makes every operation take so many times as long. */
+  /** Multiplies the latency of every operation by {@code factor}. */
   public void slowDown(int factor) {
     slowdown = factor;
   }
@@ -62,22 +62,22 @@ public final class Device {
     }
   }
 
-  /** Whether a failed fsync forgets its pages, as Linux mostly does. */
+  /** Whether a failed fsync drops the dirty pages, as Linux usually does. */
   boolean dropsPages() {
     return random.nextInt(4) > 0;
   }
 
-  /** Lets so many changes through; those after them do not return. */
+  /** Allows {@code changes} more modifying operations; later ones hang. */
   public void hangAfter(int changes) {
     changesUntilHang = changes;
   }
 
-  /** Whether a change is waiting because of {@link #hangAfter}. */
+  /** Whether an operation is blocked by {@link #hangAfter}. */
   public boolean isHung() {
     return changesUntilHang < 0;
   }
 
-  /** Ends all faults. */
+  /** Clears all faults. */
   public void repair() {
     failing.clear();
     hasDescriptors = true;
@@ -85,7 +85,7 @@ public final class Device {
     changesUntilHang = Long.MAX_VALUE;
   }
 
-  /** Takes the time of an operation, before its effect. */
+  /** Simulates the latency and faults of an operation. Called before the operation takes effect. */
   void perform(Operation operation) throws IOException {
     if (operation != Operation.READ) {
       changesUntilHang--;

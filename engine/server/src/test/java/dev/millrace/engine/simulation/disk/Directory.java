@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * The entries of a directory, as processes see them and as they were fsynced. A power cut loses
- * each later change independently, and with it those that follow it on the same name.
+ * The entries of a directory, in their visible and their fsynced state. A power cut loses each
+ * unsynced change independently; losing one also loses all later changes to the same name.
  */
 final class Directory implements Inode {
   /** A creation, a deletion or an atomic rename: the new inode of each name, or none. */
@@ -71,7 +71,7 @@ final class Directory implements Inode {
     visible.values().forEach(inode -> inode.cutPower(random));
   }
 
-  /** Adds the files at any depth. */
+  /** Collects all files recursively. */
   void collectFiles(Set<RegularFile> into) {
     for (Inode inode : visible.values()) {
       switch (inode) {

@@ -10,7 +10,7 @@ import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import org.jspecify.annotations.Nullable;
 
-/** A path on a simulated disk. {@code plain} only does the arithmetic on names. */
+/** A path on a simulated disk. {@code plain} is used only to manipulate names. */
 record DiskPath(Mount mount, Path plain) implements Path {
   private Path of(Path other) {
     return new DiskPath(mount, other);
@@ -119,7 +119,7 @@ record DiskPath(Mount mount, Path plain) implements Path {
     return other instanceof DiskPath path && mount.equals(path.mount) && plain.equals(path.plain);
   }
 
-  /** Without the mount's identity, which would order a hash table differently in each run. */
+  /** Excludes the mount's identity hash, which would make hash table order differ between runs. */
   @Override
   public int hashCode() {
     return plain.hashCode();

@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** Stands in for Chronicle Queue: one file, in which each record follows its length. */
+/** Stands in for Chronicle Queue: a single file of length-prefixed records. */
 final class FramedQueue implements RecordQueue {
   private static final String NAME = "records";
 
@@ -21,7 +21,7 @@ final class FramedQueue implements RecordQueue {
     file = FileSegmentStore.existing(directory).create(NAME);
   }
 
-  /** As in Chronicle Queue, a header that a power cut has lost ends the queue. */
+  /** Reads all records. As in Chronicle Queue, reading stops at a header lost in a power cut. */
   static void read(Path directory, Consumer<ByteBuffer> into) throws IOException {
     Path path = directory.resolve(NAME);
     ByteBuffer all = ByteBuffer.wrap(Files.exists(path) ? Files.readAllBytes(path) : new byte[0]);

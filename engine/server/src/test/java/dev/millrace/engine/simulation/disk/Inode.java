@@ -2,7 +2,7 @@ package dev.millrace.engine.simulation.disk;
 
 import java.util.random.RandomGenerator;
 
-/** A file or a directory, apart from its names. */
+/** A file or directory, independent of the names that link to it. */
 sealed interface Inode permits RegularFile, Directory {
   /** Loses a random part of the changes that were not fsynced. */
   void cutPower(RandomGenerator random);

@@ -58,7 +58,7 @@ final class Mount extends FileSystem implements Volume, RecordQueue.Format {
     return new Lock(provider.newFileChannel(path, Set.of()));
   }
 
-  /** A disk has one process at a time, so only that one's locks matter. */
+  /** Only one process uses a disk at a time, so locks are tracked per mount. */
   private final class Lock implements LockFile {
     private final DiskChannel channel;
     private boolean isHeld;

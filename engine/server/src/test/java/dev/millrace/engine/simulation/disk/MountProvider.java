@@ -31,7 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The operations on the names of a simulated disk. */
+/** Implements the path operations of a simulated disk. */
 final class MountProvider extends FileSystemProvider {
   private final Mount mount;
 

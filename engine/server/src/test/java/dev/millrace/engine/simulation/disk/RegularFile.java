@@ -11,9 +11,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a file, as processes see it and as it was fsynced. A power cut loses the later
- * changes from any sector on, or leaves each sector in any of its versions since. What the file has
- * grown by and lost reads as zeros.
+ * The content of a file, in its visible and its fsynced state. A power cut either loses all
+ * unsynced changes from a random sector on, or leaves each sector at a random version since the
+ * last fsync. Lost appended data reads as zeros.
  */
 final class RegularFile implements Inode {
   private static final int SECTOR_BYTES = 512;
@@ -38,7 +38,7 @@ final class RegularFile implements Inode {
     }
   }
 
-  /** A write, or without bytes a truncation. */
+  /** A write, or a truncation if {@code bytes} is null. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   private record Change(int position, byte @Nullable [] bytes) {}
 
@@ -85,7 +85,7 @@ final class RegularFile implements Inode {
     modifiedMillis = nowMillis;
   }
 
-  /** An fsync under way. It does not cover the changes after its beginning. */
+  /** An fsync in progress. It does not cover changes made after it started. */
   final class Sync {
     private final @Nullable Change last = unsynced.isEmpty() ? null : unsynced.getLast();
     private final int size = visible.size;
@@ -98,7 +98,7 @@ final class RegularFile implements Inode {
       }
     }
 
-    /** The pages count as clean, although the disk does not have them. */
+    /** Marks the pages clean without writing them to disk. */
     void drop() {
       hasDroppedPages |= covered().removeIf(change -> change.bytes() != null);
     }
@@ -112,7 +112,10 @@ final class RegularFile implements Inode {
     return new Sync();
   }
 
-  /** The page cache forgets the clean pages, and returns whether dropped ones were among them. */
+  /**
+   * Evicts the clean pages from the page cache. Returns whether a failed fsync had dropped any of
+   * them.
+   */
   boolean evict() {
     if (hasDroppedPages) {
       int size = visible.size;

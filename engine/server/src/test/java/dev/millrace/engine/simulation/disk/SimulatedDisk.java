@@ -15,8 +15,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A volume of finite size. A process uses it through a {@link Mount}; the public methods here are
- * what other programs and the power supply do to it, and take no time. As on Linux, a deleted file
+ * A volume of finite size, which a process accesses through a {@link Mount}. The public methods
+ * simulate other programs and power cuts, and take no simulated time. As on Linux, a deleted file
  * stays readable, and keeps its space, until it is closed.
  */
 public final class SimulatedDisk {
@@ -54,20 +54,20 @@ public final class SimulatedDisk {
     return Math.max(0, capacityBytes - foreignBytes - usedBytes);
   }
 
-  /** The least free space since the last call. */
+  /** Returns the minimum free space since the previous call. */
   public long takeLeastFreeBytes() {
     long least = Math.min(leastFreeBytes, freeBytes());
     leastFreeBytes = freeBytes();
     return least;
   }
 
-  /** Another program takes all but so much of the free space. */
+  /** Simulates another program filling the disk until only {@code freeBytes} remain. */
   public void fillUpTo(long freeBytes) {
     foreignBytes = Math.max(0, capacityBytes - usedBytes - inBlocks(freeBytes));
     leastFreeBytes = Math.min(leastFreeBytes, freeBytes());
   }
 
-  /** That program deletes its files. */
+  /** Releases the space taken by {@link #fillUpTo}. */
   public void freeForeignSpace() {
     foreignBytes = 0;
   }
@@ -78,7 +78,7 @@ public final class SimulatedDisk {
     recount();
   }
 
-  /** Creates an empty directory below the root, in place of any that has this name. */
+  /** Creates an empty top-level directory, replacing any existing entry of that name. */
   public void format(String name) {
     root.link(name, new Directory());
     root.sync();
@@ -100,7 +100,7 @@ public final class SimulatedDisk {
     return files;
   }
 
-  /** What a file holds; nothing if it does not exist. */
+  /** Returns the content of a file, or an empty array if it does not exist. */
   public byte[] read(String directory, String name) {
     return find(Path.of(directory, name)) instanceof RegularFile file
         ? file.content()
@@ -108,9 +108,9 @@ public final class SimulatedDisk {
   }
 
   /**
-   * Replaces a sector of a file by garbage; false if it has none.
+   * Overwrites a sector of a file with garbage. Returns false if there is no fsynced sector.
    *
-   * @param isVisible whether the time of the file changes, as when a program does it
+   * @param isVisible whether to update the modification time, as a write by another program would
    */
   public boolean corrupt(String directory, String name, boolean isVisible, RandomGenerator random) {
     if (!(find(Path.of(directory, name)) instanceof RegularFile file && file.corrupt(random))) {
@@ -123,14 +123,14 @@ public final class SimulatedDisk {
   }
 
   /**
-   * Memory runs short, and the page cache forgets all that it takes for written. Returns whether a
-   * failed fsync had dropped some of it.
+   * Simulates memory pressure by evicting all clean pages. Returns whether a failed fsync had
+   * dropped any of them.
    */
   public boolean evictPageCache() {
     return namedFiles().stream().filter(RegularFile::evict).count() > 0;
   }
 
-  /** Removes a file, or a directory with all that it holds. */
+  /** Removes a file, or a directory recursively. */
   public void remove(String directory, String name) {
     if (find(Path.of(directory)) instanceof Directory found) {
       found.unlink(name);
@@ -180,7 +180,7 @@ public final class SimulatedDisk {
     return bytes.length;
   }
 
-  /** Due whenever space may have been freed. */
+  /** Recomputes the used space. Must be called whenever space may have been freed. */
   void recount() {
     Set<RegularFile> files = namedFiles();
     open.forEach(channel -> files.add(channel.file()));

@@ -7,7 +7,7 @@ final class Fiber {
   final Program program;
   final Thread thread;
 
-  /** Counts the threads of a world in the order of their creation. */
+  /** The sequence number of this thread within its world, in creation order. */
   final int number;
 
   /** Runs the thread until it stops. Null until the thread is started. */
@@ -18,11 +18,11 @@ final class Fiber {
   enum State {
     /** In the scheduler's list of threads that can run, or running. */
     RUNNABLE,
-    /** Until the JDK starts or unparks it. */
+    /** Waiting for the JDK to start or unpark the thread. */
     PARKED,
-    /** Until {@link Scheduler#resume}. */
+    /** Waiting for {@link Scheduler#resume}. */
     SUSPENDED,
-    /** In the scheduler's list of threads at monitors. */
+    /** In the scheduler's list of threads that are blocked on a monitor. */
     AT_MONITOR
   }
 

@@ -53,12 +53,12 @@ public final class Host {
     return node;
   }
 
-  /** Applies to the servers that start from now on. */
+  /** Sets the stream bounds for servers started after this call. */
   public void bounds(StreamBounds next) {
     bounds = next;
   }
 
-  /** Is given each server that starts from now on, before any of its threads runs. */
+  /** Sets a listener that is called with each new server before any of its threads runs. */
   public void beforeStart(Consumer<Server> listener) {
     beforeStart = listener;
   }
@@ -67,7 +67,7 @@ public final class Host {
     beforeStart.accept(server);
   }
 
-  /** Moves the wall clock, also backwards. */
+  /** Steps the wall clock forwards or backwards. */
   public void jumpClock(Duration by) {
     clockErrorMicros += by.toNanos() / 1000;
   }

@@ -13,7 +13,10 @@ import org.slf4j.Marker;
 import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
 
-/** Directs what is global in a JVM, logging and mapped memory, to the program that is running. */
+/**
+ * Attributes JVM-global activity (logging and memory mapping) to the simulated program that is
+ * running.
+ */
 final class Interception extends TurboFilter implements Mappings.Observer, AutoCloseable {
   private final LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();
   private final World world;
@@ -52,7 +55,9 @@ final class Interception extends TurboFilter implements Mappings.Observer, AutoC
     return FilterReply.DENY;
   }
 
-  /** The server survives some of its own defects and only logs them. */
+  /**
+   * Whether a logged exception indicates a bug. The server survives some bugs and only logs them.
+   */
   private static boolean isDefect(@Nullable Throwable cause) {
     for (Throwable each = cause; each != null; each = each.getCause()) {
       if (each instanceof IOException) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class Node {
   private static final int KILLED_BY_SIGTERM = 143;
 
-  /** What would otherwise depend on the real machine, and what admits clients of other hosts. */
+  /** Directives that pin machine-dependent defaults and allow connections from other hosts. */
   private static final String DEFAULTS = "bind *\nprotected-mode no\nio-threads 1\n";
 
   /** Constant, because the length of an INFO reply affects the schedule. */
@@ -80,40 +80,42 @@ public final class Node {
     return exitStatus;
   }
 
-  /** The server log, from level notice up. Each line begins with its level. */
+  /** The server log at level notice and above. Each line starts with its level. */
   public List<String> log() {
     return List.copyOf(program.log);
   }
 
-  /** Empty until the server is constructed, and after its end, when its memory is gone. */
+  /**
+   * Empty before the server is constructed and after it has terminated, when its memory is freed.
+   */
   public Optional<Server> server() {
     return Optional.ofNullable(server);
   }
 
-  /** What plugins see of the server. Empty when {@link #server} is. */
+  /** The server's plugin context. Empty whenever {@link #server} is empty. */
   public Optional<PartContext> context() {
     return server().map(_ -> context);
   }
 
-  /** Is given each line of the server log at once. It must not block. */
+  /** Adds a listener that is called synchronously for each server log line. It must not block. */
   public void onLogLine(Consumer<String> listener) {
     program.logListeners.add(listener);
   }
 
-  /** Runs after a crash or an exit. It must not block. */
+  /** Adds an action to run after a crash or exit. It must not block. */
   public void onEnd(Runnable action) {
     whenEnded.add(action);
   }
 
   /**
-   * As SIGKILL: no thread of the server runs again, not even its {@code finally} blocks. If one of
-   * them calls this, it does not return.
+   * Simulates SIGKILL: no server thread runs again, not even its {@code finally} blocks. Does not
+   * return when called from a server thread.
    */
   public void crash() {
     end("is killed", OptionalInt.empty());
   }
 
-  /** As SIGTERM. */
+  /** Simulates SIGTERM. */
   public void terminate() {
     Server running = server;
     if (running == null) {

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** A simulated process: threads, mapped memory and a log, which end together. */
+/** A simulated process, which owns its threads, mapped memory and server log. */
 final class Program {
   private static final SystemCall MUNMAP = SystemCall.returningInt("munmap");
 
@@ -19,7 +19,7 @@ final class Program {
   final List<Runnable> whenFreed = new ArrayList<>();
   private final String name;
 
-  /** The end of each mapped range, by its start. */
+  /** Maps the start address of each mapped range to its end. */
   private final TreeMap<Long, Long> mapped = new TreeMap<>();
 
   private boolean ended;
@@ -36,7 +36,7 @@ final class Program {
     return ended;
   }
 
-  /** None of its threads is scheduled again. */
+  /** Terminates the process; its threads are never scheduled again. */
   void end() {
     ended = true;
   }
@@ -60,7 +60,10 @@ final class Program {
     }
   }
 
-  /** Frees its threads and memory. None of its threads may be running. */
+  /**
+   * Frees the threads and memory of the process. Must not be called while one of its threads is
+   * running.
+   */
   void free() {
     for (Fiber fiber : fibers) {
       VirtualThreads.discard(fiber.thread);

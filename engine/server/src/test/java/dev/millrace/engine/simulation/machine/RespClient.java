@@ -25,7 +25,7 @@ public final class RespClient implements AutoCloseable {
         new ReplyReader(new BufferedInputStream(socket.getInputStream()), peer, ReplyLimits.LARGE);
   }
 
-  /** Limits the wait for each byte of a reply; at first there is no limit. */
+  /** Sets the read timeout. By default there is none. */
   public void timeout(Duration limit) {
     socket.setSoTimeout(Math.toIntExact(limit.toMillis()));
   }

@@ -36,13 +36,15 @@ public final class Route {
     }
   }
 
-  /** Sets how many bytes a socket may have written that its peer has not read. */
+  /**
+   * Sets the socket buffer size: the maximum number of bytes written but not yet read by the peer.
+   */
   public void buffers(int bytes) {
     bufferBytes = bytes;
     sockets.forEach(SimulatedSocket::changed);
   }
 
-  /** Nothing arrives until {@link #resume}, not even the end of a connection. Nothing is lost. */
+  /** Holds all traffic, including connection closes, until {@link #resume}. No data is lost. */
   public void stall() {
     stalled = true;
   }
@@ -53,12 +55,12 @@ public final class Route {
     List.copyOf(sockets).forEach(SimulatedSocket::deliver);
   }
 
-  /** Resets both ends of every open connection at once, and loses the bytes under way. */
+  /** Immediately resets both ends of every open connection, dropping the bytes in flight. */
   public void reset() {
     List.copyOf(sockets).forEach(SimulatedSocket::reset);
   }
 
-  /** Sets what watches the connections for a base; null for nothing. */
+  /** Sets the fault that breaks a connection during a base transfer; null disables it. */
   public void baseBreak(@Nullable BaseBreak next) {
     baseBreak = next;
   }

@@ -75,7 +75,7 @@ final class Scheduler {
     return nowNanos;
   }
 
-  /** How often a thread has been run. Any thread. */
+  /** The number of scheduling steps so far. Thread-safe. */
   long steps() {
     return steps.get();
   }
@@ -143,8 +143,8 @@ final class Scheduler {
     } while (nowNanos < endNanos);
   }
 
-  /** Stops the calling thread until {@link #resume}, at most for so long. */
-  @SuppressWarnings("ThreadPriorityCheck") // a virtual thread leaves its carrier by it
+  /** Suspends the calling thread until {@link #resume} or the timeout. */
+  @SuppressWarnings("ThreadPriorityCheck") // Thread.yield() unmounts a virtual thread
   void suspend(long nanos) {
     Fiber fiber = current();
     long before = steps();
@@ -153,7 +153,8 @@ final class Scheduler {
     Thread.yield();
     timer.cancel();
     if (steps() == before) {
-      // Native frames, such as Lua's, pin a thread to its carrier: all others wait with it.
+      // Native frames, such as Lua's, pin a thread to the carrier, so no other thread can run
+      // meanwhile.
       fiber.state = State.RUNNABLE;
       nowNanos += Math.min(nanos, DESCHEDULED_NANOS_MAX);
     }
@@ -165,7 +166,7 @@ final class Scheduler {
     }
   }
 
-  /** The JDK reports that a thread was started or unparked, has yielded, or may have a monitor. */
+  /** Called by the JDK when a thread is started or unparked, yields, or can retry a monitor. */
   void submitted(Fiber fiber, Runnable continuation) {
     Thread caller = Thread.currentThread();
     if (caller != carrier && (current == null || caller != current.thread)) {
@@ -245,7 +246,10 @@ final class Scheduler {
     return VirtualThreads.stopOf(fiber.thread);
   }
 
-  /** A monitor of the JDK's, such as the cleaner's, is held by a real thread, and only briefly. */
+  /**
+   * Whether the thread is blocked on a JDK-internal monitor, such as the cleaner's, which a real
+   * thread holds only briefly.
+   */
   private static boolean isInJdk(Thread thread) {
     StackTraceElement top = thread.getStackTrace()[0];
     return top.getModuleName() != null && !top.getClassName().equals("java.lang.Object");

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** What simulated threads wait on in a system call. */
+/** A wait queue for simulated threads that block in a system call. */
 public final class Signal {
   public static final long FOREVER = Long.MAX_VALUE / 2;
 
@@ -20,7 +20,7 @@ public final class Signal {
     waiting.forEach(scheduler::resume);
   }
 
-  /** A call that does not wait still takes time, and lets other threads run. */
+  /** Simulates a non-blocking call, which still takes time and lets other threads run. */
   public void pass() {
     scheduler.yieldCore();
   }

@@ -18,7 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's clocks, randomness and threads. A timed wait is an untimed one that a timer interrupts.
+ * A node's clocks, randomness and threads. Timed waits are implemented as untimed waits that a
+ * timer interrupts.
  */
 final class SimulatedEnvironment implements Environment {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

@@ -30,7 +30,7 @@ final class SimulatedNetwork implements Network {
   private final World world;
   private final Host host;
 
-  /** By descriptor. */
+  /** Indexed by file descriptor. */
   private final List<SimulatedSocket> sockets = new ArrayList<>();
 
   private final Map<Integer, Port> ports = new HashMap<>();

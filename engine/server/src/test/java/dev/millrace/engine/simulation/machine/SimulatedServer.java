@@ -61,7 +61,7 @@ public final class SimulatedServer implements Peer {
     World.current().sleep(Duration.ofMillis(millis));
   }
 
-  /** Starts it again, with these directives after its own. */
+  /** Restarts the server with {@code more} appended to its original directives. */
   public void restart(String... more) {
     FileSystem files = disk.mount();
     Stream<String> all =
@@ -82,12 +82,12 @@ public final class SimulatedServer implements Peer {
     }
   }
 
-  /** The directive that makes another server its replica. */
+  /** Returns the {@code replicaof} directive that points to this server. */
   public String replicaOf() {
     return "replicaof " + host.address() + " " + port();
   }
 
-  /** Returns when the link is up. */
+  /** Makes this server a replica of {@code master} and waits until the link is up. */
   public void follow(SimulatedServer master) {
     client().text("REPLICAOF", master.host.address(), master.port());
     eventually(() -> infoField("replication", "master_link_status").equals("up"));
@@ -114,7 +114,7 @@ public final class SimulatedServer implements Peer {
     }
   }
 
-  /** The server logs of all its runs. */
+  /** The concatenated server logs of all runs of this server. */
   @Override
   public String log() {
     return runs.stream().flatMap(run -> run.log().stream()).collect(Collectors.joining("\n"));

@@ -14,15 +14,15 @@ public final class SimulatedSocket {
 
   private enum State {
     OPEN,
-    /** The peer has closed its end. What has arrived can still be read. */
+    /** The peer has closed its end. Data already received can still be read. */
     INPUT_ENDED,
-    /** The same, and the peer has refused bytes, so writes fail. */
+    /** The peer has closed its end and rejected data, so writes fail. */
     REFUSED,
     RESET,
     CLOSED
   }
 
-  /** Bytes under way, or without bytes the end of the connection. */
+  /** Data in flight, or a connection close if {@code bytes} is null. */
   private record Packet(long dueNanos, @Nullable ByteBuffer bytes) {}
 
   private final Scheduler scheduler;
@@ -59,7 +59,7 @@ public final class SimulatedSocket {
     return peer().local;
   }
 
-  /** Is raised when the socket may have become readable or writable. */
+  /** The signal raised when the socket may have become readable or writable. */
   Signal signal() {
     return signal;
   }
@@ -111,7 +111,7 @@ public final class SimulatedSocket {
     return into.position() - start;
   }
 
-  /** Returns how many bytes found room, which may be 0. */
+  /** Returns the number of bytes accepted, which may be 0. */
   public int write(ByteBuffer from) throws SocketException {
     requireIntact();
     if (state == State.REFUSED) {
@@ -126,7 +126,7 @@ public final class SimulatedSocket {
       send(bytes.flip());
     }
     if (passing < taken) {
-      // The peer gets exactly what came before the break.
+      // The peer receives exactly the bytes written before the connection broke.
       from.position(from.position() + taken - passing);
       state = State.RESET;
       send(null);
@@ -135,7 +135,7 @@ public final class SimulatedSocket {
     return taken;
   }
 
-  /** The peer still gets what was written, and then the end of its input. */
+  /** Closes the socket. The peer still receives the data already written, followed by EOF. */
   public void close() {
     if (state != State.CLOSED) {
       state = State.CLOSED;
@@ -168,7 +168,7 @@ public final class SimulatedSocket {
     scheduler.after(dueNanos - nowNanos, this::deliver);
   }
 
-  /** The route has become fast: what waits to be sent leaves now. */
+  /** Reschedules the queued packets after the bandwidth limit is lifted. */
   void hurry() {
     sendingUntilNanos = scheduler.nanos();
     List<Packet> waiting = List.copyOf(underWay);
@@ -191,7 +191,7 @@ public final class SimulatedSocket {
           to.breakOutput();
         }
       } else if (to.isBroken()) {
-        // The refusal must not overtake what the peer wrote before it closed.
+        // The write failure must not overtake data that the peer sent before closing.
         if (to.underWay.isEmpty()) {
           breakOutput();
         }

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What happened in a run: the scenario's notes, the server logs, and a digest of the schedule. */
+/** The record of a run: scenario messages, server logs, and a digest of the thread schedule. */
 public final class Trace {
   private static final boolean PRINTS = Boolean.getBoolean("millrace.trace");
 

@@ -7,13 +7,15 @@ import java.lang.invoke.VarHandle;
 import java.lang.reflect.Field;
 import java.util.concurrent.Executor;
 
-/** All that the simulation knows of the JDK's internals, by {@code --add-opens java.lang}. */
+/**
+ * Contains all of the simulation's access to JDK internals. Requires {@code --add-opens java.lang}.
+ */
 final class VirtualThreads {
-  /** Why a thread has left its carrier, as far as the scheduler must know. */
+  /** The reason why a thread unmounted from its carrier. */
   enum Stop {
-    /** It has parked or yielded, and the JDK passes it to its executor when it may go on. */
+    /** Parked or yielded. The JDK resubmits the thread to its executor once it can run. */
     PARKED,
-    /** It wants to enter a monitor, or to enter it again after {@link Object#wait}. */
+    /** Blocked entering a monitor, or re-entering it after {@link Object#wait}. */
     AT_MONITOR,
     AWAITING_NOTIFY,
     AWAITING_REAL_TIME,
@@ -90,8 +92,9 @@ final class VirtualThreads {
   }
 
   /**
-   * Keeps an ended thread from retaining its world. The JVM refers forever to a thread that was
-   * discarded at a monitor, and checked memory to the owner of an allocator.
+   * Prevents a terminated thread from retaining its world. Such threads can stay reachable: the JVM
+   * keeps those discarded while blocked on a monitor, and checked memory keeps the owner of each
+   * allocator.
    */
   static void detach(Thread thread) {
     try {

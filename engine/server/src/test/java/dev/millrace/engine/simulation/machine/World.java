@@ -39,7 +39,7 @@ public final class World {
     void run() throws Exception;
   }
 
-  /** What a task waits for. Checking it may block. */
+  /** A condition that a task waits for. Evaluating it may block. */
   @FunctionalInterface
   public interface Condition {
     boolean holds() throws Exception;
@@ -117,7 +117,7 @@ public final class World {
     }
   }
 
-  /** Waits for the run to end, and gives it up if a thread keeps the carrier. */
+  /** Waits for the run to finish, and fails it if a thread never releases the carrier. */
   private void watch(Thread carrier) {
     try {
       for (long steps = 0; !carrier.join(REAL_TIME_PER_STEP_MAX); steps = scheduler.steps()) {
@@ -137,7 +137,7 @@ public final class World {
     return seed;
   }
 
-  /** The scenario's generator. The scheduler and the servers have their own. */
+  /** The scenario's random generator, separate from those of the scheduler and the servers. */
   public SplittableRandom random() {
     return random;
   }
@@ -147,7 +147,7 @@ public final class World {
     return scheduler.nanos();
   }
 
-  /** Blocks the calling thread, which may be a server's, as a system call does. */
+  /** Blocks the calling scenario or server thread, like a system call. */
   public void sleep(Duration duration) {
     scheduler.sleep(duration.toNanos());
   }
@@ -171,7 +171,7 @@ public final class World {
     return done;
   }
 
-  /** Polls the condition, less and less often, and fails if it does not hold in time. */
+  /** Polls the condition with backoff, and fails on timeout. */
   public void await(String what, Duration limit, Condition condition) throws Exception {
     long startNanos = nanos();
     while (!condition.holds()) {

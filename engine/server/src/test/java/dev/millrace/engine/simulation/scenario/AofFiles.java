@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A member's AOF as its disk has it, whatever the server reports. */
+/** The AOF files actually on a member's disk, independent of what the server reports. */
 record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   private static final Pattern NAME = Pattern.compile("(base|stream)-(\\d+)\\..*");
 
@@ -80,7 +80,7 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
             member.disk.read(Member.AOF_DIRECTORY, "stream-%020d.aof".formatted(start)));
   }
 
-  /** The size of the segments and bases that no restart needs. */
+  /** The total size of the segments and bases that are not needed for a restart. */
   long spareBytes() {
     return Stream.of("stream", "base")
         .flatMap(kind -> byOffset(kind).headMap(newestBase()).values().stream())
@@ -88,7 +88,7 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
         .sum();
   }
 
-  /** The size of the segments that no restart needs. */
+  /** The total size of the segments that are not needed for a restart. */
   long spareSegmentBytes() {
     return byOffset("stream").headMap(newestBase()).values().stream()
         .mapToLong(SimulatedDisk.Length::bytes)

@@ -1,6 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
-/** What the monitors of all members share. */
+/** The checkers shared by the monitors of all members. */
 record Checks(Model model, ResyncRules resyncs, AgeBounds ages, Coverage coverage) {
 
   Tally tally() {

@@ -4,9 +4,12 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The mechanisms that one run has reached. */
+/** Records which server mechanisms a run has exercised. */
 final class Coverage {
-  /** A mechanism, and its trace in the server log, a counter of INFO, or the report of a fault. */
+  /**
+   * A mechanism and the text that detects it in a server log line, an INFO counter name or a fault
+   * report.
+   */
   enum Mechanism {
     EXPIRY("expired_keys"),
     EVICTION("evicted_keys"),
@@ -39,7 +42,8 @@ final class Coverage {
     FREE_SPACE_LIMIT("loses its position at offset"),
     STALE_REPLICA("master_data_stale"),
     /**
-     * Has no trace: {@link AgeBounds} notes that it has judged a replica that is seconds behind.
+     * Not logged by the server. {@link AgeBounds} records it after checking a replica that is
+     * seconds behind.
      */
     AGE_OF_OLD_DATA("no trace"),
     REPLACED_DATASET("keys that its full sync replaces"),
@@ -61,7 +65,7 @@ final class Coverage {
     this(new Tally());
   }
 
-  /** Counts the run's judgements in {@code tally}. */
+  /** Counts the checks of the run in {@code tally}. */
   Coverage(Tally tally) {
     this.tally = tally;
   }

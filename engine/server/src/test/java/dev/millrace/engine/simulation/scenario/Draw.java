@@ -19,7 +19,7 @@ record Draw(SplittableRandom random) {
     return random.nextInt(least, most + 1);
   }
 
-  /** The same, with every order of magnitude equally likely. */
+  /** A log-uniform value from {@code least} to {@code most}, inclusive. */
   int scale(int least, int most) {
     return (int) Math.round(least * StrictMath.pow((double) most / least, random.nextDouble()));
   }
@@ -36,7 +36,10 @@ record Draw(SplittableRandom random) {
     return of(List.of(choices));
   }
 
-  /** Swarm testing: a run that omits most features takes the others much further. Never empty. */
+  /**
+   * Returns a random non-empty subset. Swarm testing: a run that omits most features exercises the
+   * rest more deeply.
+   */
   <T> List<T> someOf(List<T> all) {
     int cases = between(2, 3);
     List<T> some = all.stream().filter(_ -> oneIn(cases)).toList();

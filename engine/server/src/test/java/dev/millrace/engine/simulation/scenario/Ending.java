@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 record Ending(World world, Deployment deployment, Draw draw) {
   static final Duration BOUND = Duration.ofSeconds(30);
 
-  /** Does what the manual asks for a delayed replica after an I/O error, and lifts limits. */
+  /**
+   * Restarts a delayed replica after an I/O error, as the manual prescribes, and removes apply
+   * delays and memory limits.
+   */
   void assist(Operator operator) {
     for (Member member : deployment.members()) {
       if (member.settings.isDelayed() && member.events.since(member.startedNanos(), FAILING_DISK)) {
@@ -30,7 +33,7 @@ record Ending(World world, Deployment deployment, Draw draw) {
         member.kill();
       }
       if (member.settings.isDelayed()) {
-        // A crash during a promotion leaves the limit that was set for it.
+        // A crash during a promotion leaves its APPLY UNTIL limit in place.
         member.call("MILLRACE", "APPLY", "RESUME");
         member.settings.set(Settings.DELAY, "0");
         operator.apply(member, Settings.DELAY);
@@ -53,7 +56,10 @@ record Ending(World world, Deployment deployment, Draw draw) {
     }
   }
 
-  /** With the clients stopped: all members converge, clean up, and load the same data again. */
+  /**
+   * Verifies, with clients stopped, that all members converge and clean up, and that a restart
+   * loads the same data.
+   */
   void verify() {
     Member master = deployment.master();
     for (Member member : deployment.members()) {

@@ -1,6 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
-/** What happens to a member, at one moment or for a while. */
+/** An event that affects a member, either instantaneous or with a duration. */
 enum Event {
   SLOW_DISK,
   /** A disk operation does not return for a second or more. */
@@ -29,16 +29,16 @@ enum Event {
   FORCED_PROMOTION,
   /** A client has written to a replica. */
   LOCAL_WRITE,
-  /** The dataset is being loaded, or no offset describes it. */
+  /** The dataset is being loaded, or does not correspond to any replication offset. */
   UNSETTLED,
-  /** A base of the dataset has replaced the whole AOF. */
+  /** The whole AOF was replaced by a new base written from memory. */
   RENEWAL,
   /** The server reports that it cannot write its AOF. */
   AOF_ERROR,
   FULL_SYNC,
 
   SHUTDOWN,
-  /** With FORCE, or with NOSAVE. */
+  /** SHUTDOWN FORCE or SHUTDOWN NOSAVE. */
   UNSAVED_SHUTDOWN,
   FORCED_SHUTDOWN,
   /** Lasts from the end of a process until the next one has loaded its data. */

@@ -21,7 +21,7 @@ final class Events {
     lastNanos.put(event, ONGOING);
   }
 
-  /** The event happens now, and is over if it was ongoing. */
+  /** Records the event at the current time, ending it if it was ongoing. */
   void mark(Event event) {
     lastNanos.put(event, world.nanos());
   }

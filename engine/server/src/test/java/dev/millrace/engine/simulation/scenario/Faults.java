@@ -30,10 +30,7 @@ import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 
-/**
- * What goes wrong with disks, links, processes and clocks. Each fault ends before its method
- * returns.
- */
+/** Injects disk, link, process and clock faults. Each fault ends before its method returns. */
 final class Faults {
   private static final int MB = 1 << 20;
   private static final int BURST_BYTES = MB / 4;
@@ -62,7 +59,7 @@ final class Faults {
   }
 
   /**
-   * Groups of faults. The faults of one group follow each other; those of different groups overlap.
+   * Groups of faults. Faults within a group run sequentially; different groups run concurrently.
    */
   List<List<Runnable>> groups() {
     return List.of(
@@ -132,7 +129,10 @@ final class Faults {
     member.disk.device().repair();
   }
 
-  /** A power cut at a random time rarely finds long values and transactions without an fsync. */
+  /**
+   * Cuts power during writes, because a randomly timed power cut rarely hits unsynced large values
+   * or transactions.
+   */
   private void crashDuringWrites() {
     Member master = deployment.master();
     Future<?> writes = world.spawn("last writes", () -> writeTransactions(master));
@@ -160,7 +160,7 @@ final class Faults {
     }
   }
 
-  /** A crash at a random time rarely falls between two steps on the disk. */
+  /** Crashes between two disk operations, a point that a randomly timed crash rarely hits. */
   private void crashAtDiskOperation() {
     Member member = victim();
     Device device = member.disk.device();
@@ -182,7 +182,7 @@ final class Faults {
     }
   }
 
-  /** The server's thresholds of free space are at 1 to 16 MB. */
+  /** Fills the disk to near the server's free-space thresholds, which range from 1 to 16 MB. */
   private void fillDisk() {
     Member member = victim();
     int freeBytes =
@@ -214,8 +214,9 @@ final class Faults {
   }
 
   /**
-   * A sector decays while no server runs, or another program overwrites it. A running server is not
-   * promised to notice the former for hours, nor the latter in a segment that it is sending.
+   * Simulates bit rot while the server is down, or an overwrite by another program while it runs.
+   * Two cases are excluded: a running server may take hours to detect bit rot, and need not detect
+   * an overwrite in a segment that it is sending.
    */
   private void corruptFile() {
     Member member = victim();
@@ -269,7 +270,8 @@ final class Faults {
   }
 
   /**
-   * A burst of more than any backlog and socket hold, while a link stalls for less than a timeout.
+   * Stalls a link for less than the replication timeout, while writing more than the backlog and
+   * socket buffers hold.
    */
   private void outrunReplica() {
     onLink((replica, route) -> {
@@ -291,7 +293,7 @@ final class Faults {
   }
 
   private void writeBurst() {
-    // Random, so that a compressed link is outrun too.
+    // Incompressible data, so that a compressed link falls behind too.
     byte[] value = new byte[BURST_BYTES / BURST_WRITES];
     for (int i = 0; i < BURST_WRITES && pacer.goesOn(); i++) {
       draw.random().nextBytes(value);
@@ -300,7 +302,7 @@ final class Faults {
     }
   }
 
-  /** Makes a replica need a full sync, and breaks that a few times. */
+  /** Forces a full sync and interrupts it a few times. */
   private void breakFullSync() {
     onLink((replica, route) -> {
       replica.wipe();
@@ -364,7 +366,10 @@ final class Faults {
     }
   }
 
-  /** As in Redis, pauses and timeouts follow the wall clock, so it goes back by seconds only. */
+  /**
+   * Backward jumps are limited to seconds, because pauses and timeouts use the wall clock, as in
+   * Redis.
+   */
   private void jumpClock() {
     Member member = victim();
     Duration jump = draw.oneIn(2) ? draw.millis(100, 3_600_000) : draw.millis(100, 3000).negated();

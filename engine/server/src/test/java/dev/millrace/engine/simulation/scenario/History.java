@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a master did under one replication ID, recorded on its way into the stream. That defines the
- * dataset at every offset, whatever becomes of the stream.
+ * The effects that a master produced under one replication ID, recorded as they enter the stream.
+ * They define the expected dataset at every offset, even if the stream is later lost or corrupted.
  */
 final class History {
 
@@ -36,7 +36,7 @@ final class History {
     return parent != null || firstKeys != null;
   }
 
-  /** No stream has made the dataset at this offset: these commands do. */
+  /** Sets an initial dataset that did not come from a stream, as the commands that recreate it. */
   void beginsWith(long offset, List<List<byte[]>> commands) {
     start = offset;
     firstKeys = commands;
@@ -60,7 +60,7 @@ final class History {
             end, database, bytes, name.equals("MULTI") || (wasOpen && !name.equals("EXEC"))));
   }
 
-  /** Whether a dataset can stand at the offset: outside any command and transaction. */
+  /** Whether the offset is at a unit boundary, outside any command or transaction. */
   boolean isBetweenUnits(long offset) {
     boolean isOpen = false;
     for (Effect effect : effects) {
@@ -72,7 +72,7 @@ final class History {
     return !isOpen;
   }
 
-  /** Makes an empty dataset the one at the offset. */
+  /** Builds the state at {@code offset} in an empty dataset. */
   void build(Reference dataset, long offset) {
     if (parent != null) {
       Objects.requireNonNull(parent.at(start)).build(dataset, start);
@@ -82,7 +82,7 @@ final class History {
     advance(dataset, start, offset);
   }
 
-  /** Takes the dataset at {@code from} to the one at {@code to}. */
+  /** Applies the effects between offsets {@code from} and {@code to}. */
   void advance(Reference dataset, long from, long to) {
     int selected = -1;
     for (Effect effect : effects) {

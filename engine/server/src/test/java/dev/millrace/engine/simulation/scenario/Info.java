@@ -55,7 +55,7 @@ record Info(Map<String, String> fields) {
     return fields.containsKey("repl_applied_offset") ? number("repl_applied_offset") : offset();
   }
 
-  /** Whether the dataset is the one at {@link #offset}, and the AOF is not being replaced. */
+  /** Whether the dataset corresponds to {@link #offset} and the AOF is not being replaced. */
   boolean isSettled() {
     return is("loading", "0")
         && !is("master_sync_in_progress", "1")

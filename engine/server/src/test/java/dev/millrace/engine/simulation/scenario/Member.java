@@ -34,7 +34,7 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with its disk and its server, which is started again whenever it has ended. */
+/** A machine with a disk and a server, which is restarted whenever it terminates. */
 final class Member {
   static final String PORT = Integer.toString(Host.PORT);
   static final String AOF_DIRECTORY = "/data/appendonlydir";
@@ -48,10 +48,13 @@ final class Member {
   /** A lost ledger is written again after 10 s. */
   private static final Duration LEDGER_RETRY = Duration.ofSeconds(12);
 
-  /** A start does not wait until the ledger has recorded it. */
+  /** Time allowed for the ledger to record a startup, which the server does not wait for. */
   private static final Duration LEDGER_START = Duration.ofMillis(100);
 
-  /** How a process has ended. The last two also follow the others. */
+  /**
+   * How a process terminated. POWER_CUT and WIPE can also be reported after one of the other
+   * values.
+   */
   enum End {
     CLEAN_EXIT,
     FAILURE,
@@ -98,7 +101,7 @@ final class Member {
     wipe();
   }
 
-  /** Due after each change of the settings. */
+  /** Must be called after each change to the settings. */
   void noteSettings() {
     if (settings.is("appendonly", "no")) {
       events.begin(NO_AOF);
@@ -116,7 +119,7 @@ final class Member {
     return host.address();
   }
 
-  /** The master in its configuration; null if it is a master itself. */
+  /** The address of the configured master, or null if this member is the master. */
   @Nullable String masterAddress() {
     return masterAddress;
   }
@@ -137,7 +140,7 @@ final class Member {
     endListeners.add(listener);
   }
 
-  /** Is given each process, before its threads run. */
+  /** Sets a listener that is called with each new server process before its threads run. */
   void onServer(Consumer<Insight> listener) {
     host.beforeStart(server -> listener.accept(new Insight(server)));
   }
@@ -146,7 +149,7 @@ final class Member {
     logListeners.add(listener);
   }
 
-  /** Does what a service manager does, for ever. */
+  /** Restarts the server whenever it exits, like a service manager. Never returns. */
   void supervise() {
     while (true) {
       start();
@@ -207,7 +210,8 @@ final class Member {
     if (startedAfterCleanExit
         && process.exitStatus().orElse(1) != 0
         && world.nanos() - startedNanos < LEDGER_START.toNanos()) {
-      // The ledger may not have recorded this start, and then still ends at that exit.
+      // The ledger may not have recorded this startup yet, and would then still end with the
+      // previous clean exit.
       events.mark(LOST_HISTORY);
     }
     if (events.within(Duration.ofSeconds(2), HUNG_DISK, SLOW_DISK)) {
@@ -244,8 +248,8 @@ final class Member {
     } else if (events.since(startedNanos, FILE_REMOVED)) {
       wipe();
     } else {
-      // A full volume is a reason only if the AOF has yet to be created, or its replacement
-      // finished.
+      // A full volume excuses a failed startup only if the AOF still has to be created or its
+      // replacement completed.
       boolean isNew =
           hasLogged("dump.rdb") || !startedWithAof || AofFiles.of(this).isBeingReplaced();
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
@@ -253,8 +257,8 @@ final class Member {
   }
 
   /**
-   * Later processes follow a master that does not exist, so they keep exactly what they have
-   * loaded.
+   * Makes later restarts replicate from a nonexistent master, so that the loaded dataset stays
+   * unchanged.
    */
   void isolate() {
     isIsolated = true;
@@ -280,7 +284,8 @@ final class Member {
 
   private void lostUnsyncedData() {
     if (startedAfterCleanExit) {
-      // The ledger may end at that exit again, and then nothing says whose the later writes are.
+      // The ledger may revert to the last clean exit, losing the replication ID of the later
+      // writes.
       events.mark(LOST_HISTORY);
     }
     events.mark(LOST_TAIL);
@@ -311,14 +316,17 @@ final class Member {
   }
 
   /**
-   * Repeats a command that the configuration already reflects, until it succeeds or the server
-   * restarts.
+   * Retries a command until it succeeds or the server restarts. The configuration file already
+   * contains the same change.
    */
   void insist(String... command) {
     insist(() -> {}, command);
   }
 
-  /** The same, with something to do after each refusal. */
+  /**
+   * Retries a command until it succeeds or the server restarts, running {@code remedy} after each
+   * error.
+   */
   void insist(Runnable remedy, String... command) {
     long began = world.nanos();
     while (isRunning() && startedNanos <= began && call(command) instanceof Reply.Failure refusal) {
@@ -342,7 +350,7 @@ final class Member {
     world.trace(name + " " + what);
   }
 
-  /** Fails the run unless a promise holds. */
+  /** Fails the run if the invariant does not hold. */
   void require(boolean holds, String otherwise) {
     if (!holds) {
       throw new AssertionError(name + " " + otherwise);

@@ -14,17 +14,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dataset at every offset of every history. What was seen during a run is compared with it
- * afterwards, so that each history is replayed once.
+ * The expected dataset at every offset of every history. Observations are checked against it after
+ * the run, so that each history is replayed only once.
  */
 final class Model {
 
   /** The database in which clients write to replicas. */
   static final int LOCAL_DATABASE = 5;
 
-  /** Compares something that was seen with the model's dataset. */
+  /** Compares an observation with the model's dataset. */
   interface Claim {
-    /** Returns what is wrong, or nothing. {@code scratch} is free for any use. */
+    /**
+     * Returns a description of the mismatch, or an empty string. {@code scratch} may be modified
+     * freely.
+     */
     String against(Expected expected, Reference scratch) throws IOException;
   }
 
@@ -33,7 +36,7 @@ final class Model {
     final Reference dataset = new Reference();
     private @Nullable Map<String, String> keys;
 
-    /** How these keys differ from it, or nothing. */
+    /** Describes how {@code found} differs from the expected keys; empty if they match. */
     String differenceTo(Map<String, String> found, boolean ignoresLocal) {
       if (keys == null) {
         keys = dataset.keys();
@@ -61,7 +64,7 @@ final class Model {
     this.tally = tally;
   }
 
-  /** The history of an ID that a server has just made, or made earlier. */
+  /** Returns the history for a server's own replication ID, creating it if the ID is new. */
   History own(ReplicationHistory ids, long offset) {
     return histories.computeIfAbsent(
         ids.id().hex(), _ -> new History(parentOf(ids, offset), offset));
@@ -78,9 +81,9 @@ final class Model {
   }
 
   /**
-   * Notes something for {@link #verify}.
+   * Records an observation for {@link #verify}.
    *
-   * @param what the beginning of the failure's message
+   * @param what the prefix of the failure message
    */
   void saw(Check check, String what, String id, long offset, Claim claim) {
     History named = histories.get(id);
@@ -98,7 +101,7 @@ final class Model {
         .add(new Sighting(check, where, offset, claim));
   }
 
-  /** Judges all that was seen. Not in the simulated world. */
+  /** Checks all observations. Runs outside the simulation. */
   void verify() throws IOException {
     Expected expected = new Expected();
     try (Reference dataset = expected.dataset;

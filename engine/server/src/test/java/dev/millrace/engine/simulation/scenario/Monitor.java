@@ -48,7 +48,7 @@ final class Monitor {
   private final DiskAges diskAges;
   private final Reads reads;
 
-  /** For each condition that must not last, since when it has held. */
+  /** The start time of each condition that is only allowed temporarily. */
   private final Map<String, Long> heldSinceNanos = new HashMap<>();
 
   private long lastOffset = -1;
@@ -126,8 +126,8 @@ final class Monitor {
   private void checkAof(Info info, long askedNanos) {
     AofFiles files = AofFiles.of(member);
     boolean hasAof = !member.events.since(askedNanos, NO_AOF, FILE_REMOVED);
-    // A full sync or a rollback may have replaced a replica's files since the reply, and
-    // one that a promotion has interrupted goes on until the AOF is renewed.
+    // A full sync or rollback may have replaced a replica's files since the INFO reply. If a
+    // promotion interrupts the replacement, it lasts until the AOF is renewed.
     boolean isRenewing =
         member.events.since(askedNanos, RENEWAL)
             || (info.is("aof_rewrite_in_progress", "1")
@@ -197,7 +197,7 @@ final class Monitor {
         && info.number("used_memory_dataset") > info.number("maxmemory") + MEMORY_SLACK_BYTES;
   }
 
-  /** A full disk of the master is no reason for a link to stay down. */
+  /** Checks that the replication link recovers, even if the master's disk is full. */
   private void checkLink(Info info) {
     boolean isExcused =
         deployment.since(
@@ -227,7 +227,7 @@ final class Monitor {
     forbid("cannot establish its link", 8, judges && !info.isLinkUp());
   }
 
-  /** Fails the run once a condition has held in all polls of so many seconds. */
+  /** Fails the run if the condition holds at every poll for {@code seconds}. */
   private void forbid(String condition, int seconds, boolean holds) {
     if (!holds) {
       heldSinceNanos.remove(condition);

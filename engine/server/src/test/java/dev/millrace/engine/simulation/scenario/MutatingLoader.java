@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Loads its own copy of Millrace's classes, in which some methods have another body. */
+/** Loads a separate copy of Millrace's classes with some method bodies replaced. */
 final class MutatingLoader extends ClassLoader {
-  /** A method, by the name of its class below {@code dev.millrace}, and its new body. */
+  /** A method and its replacement body. The class name is relative to {@code dev.millrace}. */
   record Mutation(String className, String methodName, Consumer<CodeBuilder> body) {}
 
   private final List<Mutation> mutations;
@@ -28,7 +28,7 @@ final class MutatingLoader extends ClassLoader {
   @Override
   protected synchronized Class<?> loadClass(String name, boolean resolve)
       throws ClassNotFoundException {
-    // A native library belongs to one loader, which must be that of zstd-jni.
+    // A native library can be bound to only one class loader, which must be zstd-jni's.
     if (!name.startsWith("dev.millrace.") || name.startsWith(ZstdLibrary.class.getName())) {
       return super.loadClass(name, resolve);
     }

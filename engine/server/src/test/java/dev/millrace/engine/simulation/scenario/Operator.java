@@ -104,7 +104,7 @@ final class Operator {
     apply(member, "appendonly");
   }
 
-  /** Sends a setting that has changed. */
+  /** Applies a changed setting with CONFIG SET. */
   void apply(Member member, String name) {
     member.trace("CONFIG SET " + name + " " + member.settings.get(name));
     member.noteSettings();
@@ -180,7 +180,7 @@ final class Operator {
     return Optional.empty();
   }
 
-  /** Gives every server the role that its configuration has. */
+  /** Switches every server to its configured role. */
   private void changeRoles(Event kind) {
     for (Member member : deployment.members()) {
       member.events.begin(ROLE_CHANGE);
@@ -196,7 +196,7 @@ final class Operator {
     }
   }
 
-  /** A delayed replica is promoted where it stands, or once it has caught up. */
+  /** A delayed replica is promoted either at its applied offset or after catching up. */
   private void promote(Member member) {
     member.insist(
         () -> {
@@ -238,7 +238,7 @@ final class Operator {
     } else {
       send(member, command.split(" ", -1));
     }
-    // Until it has exited, or has refused to.
+    // Wait until the server has exited or refused to shut down.
     do {
       world.sleep(POLL);
     } while (member.isRunning() && member.startedNanos() == startedNanos && isShuttingDown(member));

@@ -10,7 +10,7 @@ record Pacer(World world, long endNanos) {
     return world.nanos() < endNanos;
   }
 
-  /** The part of the period from now on, but no longer than this. */
+  /** Returns the remainder of the period, capped at {@code duration}. */
   Pacer atMost(Duration duration) {
     return new Pacer(world, Math.min(endNanos, world.nanos() + duration.toNanos()));
   }
@@ -20,7 +20,7 @@ record Pacer(World world, long endNanos) {
     world.sleep(Duration.ofNanos(Math.clamp(endNanos - world.nanos(), 1, duration.toNanos())));
   }
 
-  /** Runs random ones of the actions, one at a time, until the period ends. */
+  /** Runs randomly chosen actions, one at a time, until the period ends. */
   void repeat(List<Runnable> actions, Draw draw) {
     int meanMillis = draw.scale(500, 8000);
     for (sleep(pause(meanMillis, draw)); goesOn(); sleep(pause(meanMillis, draw))) {

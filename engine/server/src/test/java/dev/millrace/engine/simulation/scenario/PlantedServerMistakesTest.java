@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The simulation finds faults that the server once had or could have, although it has no scenario
- * for any of them.
+ * Mutation test: the simulation must detect past and plausible server bugs without a dedicated
+ * scenario for any of them.
  */
 @Tag("long")
 class PlantedServerMistakesTest {
@@ -35,7 +35,10 @@ class PlantedServerMistakesTest {
         code.invokestatic(optional, "empty", MethodTypeDesc.of(optional)).areturn();
       };
 
-  /** How the simulation must fail, within how many seeds, and the methods that are replaced. */
+  /**
+   * An injected bug: the expected failure message, the number of seeds to try, and the methods to
+   * replace.
+   */
   @SuppressWarnings("ImmutableEnumChecker") // The bodies have no state.
   enum Mistake {
     EVERYSEC_NEVER_FSYNCS_ON_ITS_TIMER(
@@ -103,7 +106,7 @@ class PlantedServerMistakesTest {
     }
   }
 
-  /** Runs a seed with the classes of its own loader, and returns the first line of its failure. */
+  /** Runs a seed using this class's loader, and returns the first line of the failure message. */
   public static final class Runner implements LongFunction<String> {
     @Override
     public String apply(long seed) {

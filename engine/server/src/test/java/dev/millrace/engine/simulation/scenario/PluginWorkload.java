@@ -3,11 +3,11 @@ package dev.millrace.engine.simulation.scenario;
 import java.util.List;
 
 /**
- * Commands that a plugin's tests add to the simulation's workload. The simulated servers have the
- * plugins of the class path.
+ * Commands that a plugin's tests add to the simulation's workload. The simulated servers load all
+ * plugins on the class path.
  *
- * @param pipelines templates as in {@link Commands}; {@code $j} is a JSON array of a drawn size
- * @param errors the beginnings of the errors that a healthy server may reply to them
+ * @param pipelines templates as in {@link Commands}; {@code $j} is a JSON array of random size
+ * @param errors prefixes of the errors that a healthy server may return for these commands
  */
 public record PluginWorkload(List<String> pipelines, List<String> errors) {
   static final PluginWorkload NONE = new PluginWorkload(List.of(), List.of());

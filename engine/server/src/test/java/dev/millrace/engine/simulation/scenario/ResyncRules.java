@@ -27,7 +27,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that each full sync and each rollback has a cause since its replica was last caught up.
+ * Checks that every full sync and rollback is explained by an event since the replica was last
+ * caught up.
  */
 final class ResyncRules {
   private static final Pattern FULL =
@@ -54,7 +55,7 @@ final class ResyncRules {
     deployment.members().forEach(member -> member.onLogLine(line -> judge(member, line)));
   }
 
-  /** Notes when a replica has everything that the master had at its last poll. */
+  /** Records when a replica has reached the master's most recently polled offset. */
   void progressed(Member member, Info info, long askedNanos) {
     if (member.equals(deployment.master()) && info.isMaster()) {
       lastOfMaster = new Poll(info, askedNanos);
@@ -84,7 +85,7 @@ final class ResyncRules {
       replica.events.mark(FULL_SYNC);
       fullSyncNanos.put(replica, world.nanos());
     } else if (line.contains("sync: Finished with success") && fullSyncNanos.containsKey(member)) {
-      // The causes of that full sync do not explain another one.
+      // The events that caused this full sync cannot justify a later one.
       caughtUpNanos.merge(member, fullSyncNanos.remove(member), Math::max);
       member.events.mark(FULL_SYNC);
     } else if (line.contains("is corrupt: ") && line.contains("CRC-32C")) {
@@ -106,9 +107,9 @@ final class ResyncRules {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
           mayHaveDiverged(replica)
               || master.events.since(since, FULL_SYNC)
-              // A master keeps no ID under which nothing was written.
+              // A master does not retain a replication ID that had no writes.
               || decision.group().contains(" at 0; held: ");
-      // A sync or a rollback that is interrupted leaves a dataset that no offset describes.
+      // An interrupted sync or rollback leaves a dataset that does not correspond to any offset.
       case "FIRST_SYNC" ->
           since == 0
               || replica.events.since(since, LOST_HISTORY)
@@ -142,7 +143,8 @@ final class ResyncRules {
 
   private boolean mayHaveDiverged(Member replica) {
     long since = caughtUpNanos.getOrDefault(replica, 0L);
-    // Promoted, or started as a master, a writable replica begins a history of its own.
+    // A replica with local writes starts a new history when it is promoted or restarted as a
+    // master.
     return (deployment.since(0, LOCAL_WRITE) && deployment.since(since, ROLE_CHANGE, DOWN))
         || deployment.since(since, FORCED_PROMOTION, LOST_HISTORY)
         || deployment.members().stream()
@@ -151,7 +153,8 @@ final class ResyncRules {
 
   private boolean isGraceOver(Member master, Member replica, long offset) {
     Sighting last = sightings.get(replica);
-    // After a full sync of the master, the offset of the sighting is of another stream.
+    // If the master has since had a full sync itself, the recorded offset belongs to a different
+    // stream.
     if (last == null
         || !last.master().equals(master)
         || master.events.since(last.nanos(), FULL_SYNC)) {

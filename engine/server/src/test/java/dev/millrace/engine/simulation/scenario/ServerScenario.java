@@ -31,7 +31,7 @@ final class ServerScenario {
             coverage);
   }
 
-  /** Plays a seed, and then compares what it has seen with the model. */
+  /** Runs one seed and then checks the observations against the model. */
   static Trace run(long seed, Coverage coverage, PluginWorkload plugins) {
     List<Model> played = new ArrayList<>();
     Trace trace =

@@ -102,7 +102,7 @@ final class Settings {
     return get(name).equals(value);
   }
 
-  /** A number; the largest one for {@code auto}. */
+  /** The numeric value of a setting; {@code Long.MAX_VALUE} for {@code auto}. */
   long number(String name) {
     return is(name, "auto") ? Long.MAX_VALUE : Long.parseLong(get(name));
   }
@@ -111,7 +111,7 @@ final class Settings {
     return !is("save", "");
   }
 
-  /** Whether it has {@code repl-apply-delay}, which only a replica heeds. */
+  /** Whether {@code repl-apply-delay} is set. It affects only replicas. */
   boolean isDelayed() {
     return !is(DELAY, "0");
   }

@@ -26,9 +26,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches one member's executor from inside. It feeds the {@link Model}, and shows it the dataset
- * after each start, sync and promotion, now and then in between, and as a stock server would load
- * it.
+ * Hooks into one member's executor to feed the {@link Model}. It samples the dataset periodically
+ * and after each startup, sync and promotion, and also checks what a stock server would load.
  */
 final class Watcher {
 
@@ -37,8 +36,8 @@ final class Watcher {
   /**
    * The state of a process after its last round.
    *
-   * @param isPlain whether its AOF led to its dataset, and was not being replaced
-   * @param durable what it reported as fsynced, or -1
+   * @param isPlain whether the AOF reproduced the dataset and was not being replaced
+   * @param durable the offset reported as fsynced, or -1
    */
   private record LastRound(String id, boolean isPlain, long durable, long written) {}
 
@@ -50,7 +49,7 @@ final class Watcher {
   private final DiskAges ages;
   private @Nullable LastRound last;
 
-  /** What the next start must find at least; -1 if nothing is promised. */
+  /** The minimum offset that the next startup must recover; -1 if there is no guarantee. */
   private long promisedOffset = -1;
 
   private String noPromise = "";
@@ -85,7 +84,7 @@ final class Watcher {
     if (end != Member.End.POWER_CUT
         && end != Member.End.WIPE
         && member.startedNanos() > attachedNanos) {
-      // The start has failed or was killed, and has promised nothing new.
+      // The process failed or was killed during startup, so the previous guarantee still applies.
       return;
     }
     if (end == Member.End.WIPE) {
@@ -167,7 +166,7 @@ final class Watcher {
         : "";
   }
 
-  /** One process. */
+  /** Watches one run of the server process. */
   private final class Run {
 
     private final Insight server;

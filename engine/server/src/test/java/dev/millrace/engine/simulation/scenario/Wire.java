@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Reads commands in RESP, without any code of the server. */
+/** A RESP command parser that is independent of the server's code. */
 final class Wire {
 
   private final byte[] bytes;

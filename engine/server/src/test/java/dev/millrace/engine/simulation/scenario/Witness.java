@@ -33,7 +33,7 @@ final class Witness {
   private static final long KILL_WINDOW_NANOS = Duration.ofMillis(10).toNanos();
   private static final long EVERYSEC_WINDOW_NANOS = Duration.ofMillis(1200).toNanos();
 
-  /** What a write can survive. */
+  /** A kind of failure that a write may be guaranteed to survive. */
   private enum Threat {
     NONE,
     KILL,
@@ -51,7 +51,7 @@ final class Witness {
   /** For each threat, the newest write that must survive it. */
   private final Map<Threat, Long> safe = new EnumMap<>(Threat.class);
 
-  /** The acknowledged writes that the AOF of the master's present process is to hold. */
+  /** The acknowledged writes that the current master process must write to its AOF. */
   private final List<Write> logged = new ArrayList<>();
 
   private long lastNumber;
@@ -68,7 +68,7 @@ final class Witness {
     deployment.members().forEach(member -> member.onEnd(end -> ended(member, end)));
   }
 
-  /** Makes {@link #run} return once another write has found the expected number. */
+  /** Makes {@link #run} return after one more verified write. */
   void finish() {
     finishNanos = world.nanos();
   }
@@ -136,8 +136,8 @@ final class Witness {
       logged.clear();
       return;
     }
-    // However slow the disk is, a write is acknowledged only once those before the window are
-    // written.
+    // Even on a slow disk, a write is acknowledged only after all writes older than the kill window
+    // are in the AOF.
     raise(Threat.KILL, loggedBefore(sentNanos - KILL_WINDOW_NANOS));
     logged.add(new Write(number, world.nanos()));
     if (master.settings.is("appendfsync", "always")) {
@@ -147,7 +147,7 @@ final class Witness {
     }
   }
 
-  /** Sends one of the commands whose reply promises more. */
+  /** Sends WAIT, WAITAOF or SAVE, whose reply gives a stronger durability guarantee. */
   private void secure(Member master, RespClient client, long number, long sentNanos)
       throws IOException {
     int replicas = deployment.replicas().size();
@@ -205,7 +205,7 @@ final class Witness {
     }
   }
 
-  /** On a healthy disk, time alone makes a write safe, unless the AOF is being replaced. */
+  /** On a healthy disk, writes older than the window are safe, unless the AOF is being replaced. */
   private void raiseByAge(Member master, Threat threat, long windowNanos) {
     if (!master.events.within(
             Duration.ofSeconds(3),
@@ -220,7 +220,10 @@ final class Witness {
     }
   }
 
-  /** The master's files hold nothing for certain any more, but its memory does while it runs. */
+  /**
+   * Drops the guarantees that depend on the master's files. In-memory data is still expected while
+   * the master runs.
+   */
   void distrustDisk() {
     if (deployment.master().events.isOngoing(DOWN)) {
       safe.clear();

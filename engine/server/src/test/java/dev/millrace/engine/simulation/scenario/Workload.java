@@ -37,7 +37,7 @@ final class Workload {
   private final int valueBytesMax;
   private final int bytesPerSecond;
 
-  /** A workload that sends about {@code bytes} in {@code duration}. */
+  /** Draws a random workload whose data volume is spread over {@code duration}. */
   Workload(
       World world, Deployment deployment, Draw draw, Duration duration, PluginWorkload plugins) {
     this.plugins = plugins;
@@ -84,7 +84,7 @@ final class Workload {
     }
   }
 
-  /** Returns its cost in bytes. */
+  /** Sends a burst of commands and returns its cost in bytes. */
   private long burst(Member master, RespClient client) throws IOException {
     List<String[]> commands = churns && draw.oneIn(60) ? churn() : new ArrayList<>();
     for (int i = draw.scale(1, 16); i > 0; i--) {
@@ -152,7 +152,7 @@ final class Workload {
     };
   }
 
-  /** Its second half is compressible. */
+  /** Returns a random value whose second half is compressible. */
   private String value(int length) {
     byte[] bytes = new byte[Math.ceilDiv(length, 2)];
     draw.random().nextBytes(bytes);

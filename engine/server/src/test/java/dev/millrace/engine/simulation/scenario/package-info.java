@@ -1,9 +1,9 @@
 /**
- * What the simulation of real servers does and checks. {@code ServerScenario} is the entry: it
- * draws {@code Settings}, runs a {@code Workload}, {@code Faults} and an {@code Operator} at the
- * same time, and ends with the checks of {@code Ending}. {@code Witness}, {@code Monitor} and
- * {@code ResyncRules} check throughout. Each check names the {@code Event}s after which the manual
- * promises less.
+ * Scenarios and checks for the simulation of real servers. {@code ServerScenario} is the entry
+ * point: it draws random {@code Settings}, runs a {@code Workload}, {@code Faults} and an {@code
+ * Operator} concurrently, and finishes with the checks in {@code Ending}. {@code Witness}, {@code
+ * Monitor} and {@code ResyncRules} check continuously. Each check lists the {@code Event}s that
+ * weaken the documented guarantee.
  */
 @NullMarked
 package dev.millrace.engine.simulation.scenario;

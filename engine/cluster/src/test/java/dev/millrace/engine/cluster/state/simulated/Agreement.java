@@ -10,11 +10,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What comes back when all is well again: all nodes see one cluster, and it serves every slot. */
+/**
+ * The convergence check after faults end: all nodes have the same view of the cluster, and every
+ * slot is served.
+ */
 final class Agreement {
   private Agreement() {}
 
-  /** The first thing in which nodes that live do not agree, or that is not in order; else null. */
+  /**
+   * Describes the first disagreement or unhealthy state among the live nodes; null if they have
+   * converged.
+   */
   static @Nullable String missing(List<SimulatedNode> living) {
     BitSet served = new BitSet();
     Map<Long, SimulatedNode> epochs = new HashMap<>();
@@ -61,7 +67,10 @@ final class Agreement {
         : null;
   }
 
-  /** What one node takes another for that it is not. */
+  /**
+   * Describes how the witness's view of a node differs from that node's actual state; null if they
+   * match.
+   */
   private static @Nullable String differently(
       SimulatedNode witness, SimulatedNode node, BitSet slots) {
     Cluster cluster = witness.cluster();

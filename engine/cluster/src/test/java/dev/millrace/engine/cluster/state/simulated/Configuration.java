@@ -5,7 +5,7 @@ import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Profile;
 import java.util.SplittableRandom;
 
-/** What the configuration file says, which is the same for all nodes of a cluster. */
+/** The configuration shared by all nodes of a simulated cluster. */
 record Configuration(
     long nodeTimeout,
     long replicaValidityFactor,
@@ -42,7 +42,7 @@ record Configuration(
     return 1_000;
   }
 
-  /** Where it is others see by themselves. */
+  /** Announces no IP address; peers take it from the connection. */
   @Override
   public Address announced() {
     return new Address("", PORT, 0, BUS_PORT);

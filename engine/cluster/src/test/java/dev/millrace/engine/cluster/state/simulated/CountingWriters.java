@@ -8,15 +8,17 @@ import java.util.stream.Stream;
 
 /**
  * Clients that increment one counter per slot. Replication is asynchronous, so an increment may be
- * lost if its master is replaced before its replicas have it, or has already been declared failed
- * and has replicas. Every other one is <em>safe</em>: no two safe increments return the same value,
- * and each returns more than all that were safe before.
+ * lost if the master is replaced before replicating it, or if the master has replicas and is
+ * already marked as failed. All other increments are <em>safe</em>: each must return a unique value
+ * that is greater than all earlier safe values.
  */
 final class CountingWriters {
   private static final int COUNTERS = 8;
   private static final int SLOT_DISTANCE = 2048;
 
-  /** An acknowledged increment, its master's replicas, and the greatest value safe before it. */
+  /**
+   * An acknowledged increment, with the master's replica count and the highest earlier safe value.
+   */
   private record Increment(
       SimulatedNode node, int counter, long value, long offset, long replicas, long floor) {}
 
@@ -25,7 +27,7 @@ final class CountingWriters {
   private final List<BitSet> safe = Stream.generate(BitSet::new).limit(COUNTERS).toList();
   private final List<Increment> pending = new ArrayList<>();
 
-  /** {@code ignorePause} is a planted mistake. */
+  /** {@code ignorePause} injects a bug: writes proceed during a slot handoff. */
   CountingWriters(Network network, boolean ignorePause) {
     this.network = network;
     this.ignorePause = ignorePause;
@@ -39,7 +41,9 @@ final class CountingWriters {
     return 10 + counter * SLOT_DISTANCE;
   }
 
-  /** Tries every node, as clients with outdated slot maps do; and again, for ever. */
+  /**
+   * Tries a write on every node, like clients with stale slot maps, and then reschedules itself.
+   */
   void write() {
     int counter = network.random.nextInt(COUNTERS);
     int slot = slot(counter);

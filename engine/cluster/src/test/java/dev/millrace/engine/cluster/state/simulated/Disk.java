@@ -4,8 +4,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node's file is. What is being written when the process dies may be there afterwards or
- * not, and so may what the disk said it could not write.
+ * The simulated storage of nodes.conf. A write that fails, or is in progress when the process dies,
+ * may or may not be persisted.
  */
 final class Disk {
   private static final int QUICK_MILLIS = 8;
@@ -24,12 +24,12 @@ final class Disk {
     this.network = node.network;
   }
 
-  /** What a process finds that starts now. */
+  /** The content that a restart would read now. */
   String file() {
     return file;
   }
 
-  /** The file is replaced while no process runs. */
+  /** Replaces the file while the node is down. */
   void restore(String content) {
     file = content;
   }
@@ -42,7 +42,7 @@ final class Disk {
     full = value;
   }
 
-  /** Writes the file anew; {@code then} is told null, or what failed. */
+  /** Rewrites the file, and calls {@code then} with an error message, or null on success. */
   void write(String content, Consumer<@Nullable String> then) {
     if (network.planted == Mistake.HASTY_DISK) {
       node.after(1, () -> then.accept(null));
@@ -72,7 +72,7 @@ final class Disk {
     node.observer.kept(node, content);
   }
 
-  /** The process is dead, and what it had begun to write is there or not. */
+  /** Called when the process dies. Randomly persists or drops the write in progress. */
   void abandoned() {
     if (underway != null && network.random.nextBoolean()) {
       keep(underway);

@@ -1,4 +1,4 @@
 package dev.millrace.engine.cluster.state.simulated;
 
-/** Something that has gone wrong, to whom, and how it is mended. */
+/** An injected fault: its description, the affected node, and the action that repairs it. */
 record Fault(String what, SimulatedNode who, Runnable mended) {}

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 
-/** Lets things go wrong, and mends them again. */
+/** Injects and repairs faults. */
 final class Faults {
-  /** When it hurts most to die. */
+  /** The critical points at which a node can be crashed. */
   private enum Moment {
     NONE,
     ASKS_FOR_VOTES,
@@ -33,7 +33,7 @@ final class Faults {
     this.random = network.random;
   }
 
-  /** Lets something go wrong now, and mends it within some time. */
+  /** Injects a random fault now, and repairs it within {@code withinMillis}. */
   void strike(int withinMillis) {
     begin(any(), withinMillis);
   }
@@ -51,7 +51,7 @@ final class Faults {
     }
   }
 
-  /** Mends all that is broken. */
+  /** Repairs all faults and restarts all stopped nodes. */
   void mendAll() {
     moment = Moment.NONE;
     List.copyOf(present).forEach(this::mend);
@@ -59,8 +59,8 @@ final class Faults {
   }
 
   /**
-   * Has those die who have just voted, while replicas hear so little of each other that they ask
-   * for votes in the same epoch.
+   * Crashes nodes right after they vote, and partitions the replicas from each other so that they
+   * request votes in the same epoch.
    */
   void disturbElections(int withinMillis) {
     List<SimulatedNode> replicas =
@@ -74,13 +74,13 @@ final class Faults {
     deaths = 1 + random.nextInt(12);
   }
 
-  /** Kills so many nodes right after they have told a user that they have done something. */
+  /** Crashes {@code count} nodes right after they acknowledge an operator's command. */
   void killObedient(int count) {
     moment = Moment.OBEYS;
     deaths = count;
   }
 
-  /** Loses a node for good. */
+  /** Kills a node permanently. */
   void lose(SimulatedNode node) {
     network.tell(node, "--- lost");
     if (random.nextBoolean()) {
@@ -185,7 +185,7 @@ final class Faults {
     return new Fault("not heard by " + to, from, () -> network.mend(from, to));
   }
 
-  // Dying at the worst moment
+  // Crashes at critical points
 
   private Fault dyingWhenItHurts(SimulatedNode node) {
     moment = Moment.values()[1 + random.nextInt(Moment.values().length - 1)];

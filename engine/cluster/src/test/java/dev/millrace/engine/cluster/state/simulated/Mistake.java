@@ -1,34 +1,36 @@
 package dev.millrace.engine.cluster.state.simulated;
 
-/** What the simulated world can be made to do wrong, to see that the promises notice it. */
+/**
+ * Bugs that can be injected into the simulation to verify that the invariant checks detect them.
+ */
 enum Mistake {
   NONE(Trouble.ANY, ""),
 
-  /** A disk says that it has what it has only begun to write: votes leave before they are kept. */
+  /** The disk acknowledges writes early, so votes are sent before they are persisted. */
   HASTY_DISK(Trouble.ELECTIONS, " votes for "),
 
-  /** A disk says that it has what it never writes. */
+  /** The disk acknowledges writes that it never persists. */
   FORGETFUL_DISK(Trouble.MOVED_SLOTS, "No agreement: "),
 
-  /** Whatever a master answers passes for its vote, so that a minority elects. */
+  /** Every PONG from a master counts as a vote, so a minority can elect a replica. */
   GENEROUS_WIRE(Trouble.ANY, " is elected "),
 
-  /** Masters do not notice that they have the same epoch. */
+  /** Masters do not detect config epoch collisions. */
   EPOCH_BLINDNESS(Trouble.ANY, " has the same epoch as "),
 
-  /** Who claims slots by an old epoch is believed. */
+  /** Slot claims with a stale epoch are accepted. */
   CREDULITY(Trouble.ANY, "No agreement: "),
 
-  /** A master goes on with writes while a replica takes over. */
+  /** A master keeps accepting writes during a manual failover. */
   DEAF_MASTER(Trouble.HANDOVER, " by agreement, and has only write "),
 
-  /** A replica says that it has all that its master has. */
+  /** A replica falsely reports that it has caught up. */
   BOASTFUL_REPLICA(Trouble.HANDOVER, " by agreement, and has only write ");
 
-  /** Where it does harm. */
+  /** The scenario that exposes this bug. */
   final Trouble trouble;
 
-  /** What is said of the promise that it breaks. */
+  /** A substring of the expected failure message. */
   final String complaint;
 
   Mistake(Trouble trouble, String complaint) {

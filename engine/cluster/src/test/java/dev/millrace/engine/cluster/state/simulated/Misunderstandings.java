@@ -9,7 +9,9 @@ import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.List;
 
-/** What a node hears where a mistake was planted; else it hears what was said. */
+/**
+ * Alters received packets to simulate an injected bug. Without such a bug, packets pass unchanged.
+ */
 final class Misunderstandings {
   private Misunderstandings() {}
 
@@ -35,7 +37,7 @@ final class Misunderstandings {
     };
   }
 
-  /** Whether somebody else has one of the slots by a greater epoch. */
+  /** Whether another node owns one of the claimed slots with a higher epoch. */
   private static boolean isOutdated(Header header, Cluster cluster) {
     return header.slots().stream()
         .mapToObj(cluster.slots()::owner)

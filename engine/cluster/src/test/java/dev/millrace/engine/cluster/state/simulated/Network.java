@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** What lies between the nodes, with their addresses. */
+/** The simulated network between cluster nodes, including their IP addresses. */
 final class Network extends SimulatedNetwork {
   final Mistake planted;
   final List<SimulatedNode> nodes = new ArrayList<>();
 
-  /** From then on replicas compare their data with their master's. */
+  /** Once set, replicas compare their data with their master's. */
   boolean hasRestoredVolumes;
 
   private int addressesGiven;
@@ -22,12 +22,12 @@ final class Network extends SimulatedNetwork {
     this.planted = planted;
   }
 
-  /** An address that nobody has had. */
+  /** Returns a previously unused IP address. */
   String freeAddress() {
     return "10.0.0." + ++addressesGiven;
   }
 
-  /** Who is there; null when nobody is. */
+  /** The node at this IP address, or null. */
   @Nullable SimulatedNode at(String ip) {
     for (SimulatedNode node : nodes) {
       if (node.ip().equals(ip)) {
@@ -42,7 +42,7 @@ final class Network extends SimulatedNetwork {
     return nodes.stream().filter(node -> node.self().id().equals(id)).findAny().orElse(null);
   }
 
-  /** Whether two nodes can talk with each other. */
+  /** Whether traffic flows in both directions between two nodes. */
   boolean connects(SimulatedNode one, SimulatedNode other) {
     return !isCut(one, other) && !isCut(other, one);
   }

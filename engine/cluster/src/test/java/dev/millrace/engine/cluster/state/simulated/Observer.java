@@ -2,23 +2,23 @@ package dev.millrace.engine.cluster.state.simulated;
 
 import dev.millrace.engine.cluster.wire.Packet;
 
-/** Hears what a node does, and can have it killed at just that moment. */
+/** Receives a node's events, and may crash the node at exactly that point. */
 interface Observer {
-  /** A node has started, as what its file says. */
+  /** Called when a node has started from its nodes.conf. */
   void started(SimulatedNode who);
 
-  /** A node's volume has been replaced, so it has forgotten what it promised. */
+  /** Called when a node's volume is replaced, which loses its persisted votes and epochs. */
   default void restored(SimulatedNode who) {}
 
-  /** A packet leaves a node for another. */
+  /** Called when a node sends a packet. */
   void sends(SimulatedNode who, SimulatedNode to, Packet packet);
 
-  /** A node's file has been replaced on its disk. */
+  /** Called when a node's nodes.conf has been persisted. */
   void kept(SimulatedNode who, String file);
 
-  /** A node has told a user that it has done something. */
+  /** Called when a node has acknowledged an operator's command. */
   void obeyed(SimulatedNode who);
 
-  /** Something has happened in a node. */
+  /** Called after a node has processed any event. */
   void happened(SimulatedNode who);
 }

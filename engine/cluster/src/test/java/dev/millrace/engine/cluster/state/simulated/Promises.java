@@ -13,15 +13,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What nodes may never do, whatever happens, judged by what each of them sends, keeps and does:
+ * Checks the safety invariants against each node's packets, persisted state and role changes:
  *
  * <ul>
- *   <li>No master votes for two in one epoch, or for another in that in which it was elected.
- *   <li>Nobody is elected without a majority, and no two in one epoch. That holds among masters who
- *       agree on who they are: one that does not know yet that it was replaced still votes, on its
- *       side of a partition, and so does its successor on the other.
- *   <li>Epochs only grow, on disk too.
- *   <li>When master and replica agree on a failover, the replica has every write.
+ *   <li>A master votes at most once per epoch, and not at all in the epoch of its own election.
+ *   <li>An election needs a majority, and has at most one winner per epoch. This holds only among
+ *       nodes that agree on the set of masters: during a partition, a replaced master and its
+ *       successor may both vote.
+ *   <li>Epochs never decrease, including on disk.
+ *   <li>A coordinated manual failover loses no writes.
  * </ul>
  */
 final class Promises {
@@ -29,7 +29,9 @@ final class Promises {
 
   private record Election(long epoch, Set<String> masters) {}
 
-  /** The epochs in a node's file; its own is that by which it has slots, 0 for a replica. */
+  /**
+   * The epochs in a node's nodes.conf. {@code own} is a master's config epoch, or 0 for a replica.
+   */
   private record Epochs(long current, long lastVote, long own) {
     static Epochs in(String file) {
       long own = 0;
@@ -66,25 +68,25 @@ final class Promises {
 
   private final Set<SimulatedNode> restored = new HashSet<>();
 
-  /** Whom replicas follow, by ID. */
+  /** The master ID of each replica. */
   private final Map<SimulatedNode, String> followed = new HashMap<>();
 
   Promises(Writes writes) {
     this.writes = writes;
   }
 
-  /** What it is now it is by its file. */
+  /** Forgets the node's role, which a restart reloads from nodes.conf. */
   void started(SimulatedNode who) {
     followed.remove(who);
   }
 
-  /** Its epochs are old, and it may resume a former role without an election. */
+  /** A restored node has old epochs, and may resume a former role without an election. */
   void restored(SimulatedNode who) {
     kept.remove(who);
     restored.add(who);
   }
 
-  /** A user wants a replica to be the master. */
+  /** Records that an operator requested a manual failover. */
   void ordered(SimulatedNode who, Failover how) {
     ordered.put(who, how);
   }
@@ -110,7 +112,7 @@ final class Promises {
     kept.put(who, now.after(before));
   }
 
-  /** Whether a node has taken its master's place by what has just happened in it. */
+  /** Whether the latest event promoted this node. If so, checks the election. */
   boolean replacesItsMaster(SimulatedNode who) {
     Node self = who.self();
     Node master = self.master();
@@ -120,7 +122,7 @@ final class Promises {
     String replaced = self.isMaster() ? followed.remove(who) : null;
     Failover how = ordered.getOrDefault(who, Failover.FORCED);
     if (how == Failover.TAKEN) {
-      // That is done at once, and without votes.
+      // A takeover is immediate and needs no votes.
       ordered.remove(who);
     } else if (replaced != null && !resumesItsRole(who)) {
       checkElection(who, replaced);
@@ -158,11 +160,14 @@ final class Promises {
         masters.size());
     SimulatedNode other = elected.putIfAbsent(new Election(epoch, masters), who);
     Broken.unless(other == null, "%s and %s are elected in epoch %d", other, who, epoch);
-    // From now on it votes, too, and its own vote in this epoch was for itself.
+    // The new master is now a voter, and counts as having voted for itself in this epoch.
     votes.put(new Ballot(who, epoch), who);
   }
 
-  /** A master that has failed by now is replaced whether the user wants it or not. */
+  /**
+   * Checks that a manual failover lost no writes. Skipped if the master has failed, because the
+   * failover is then automatic.
+   */
   private void checkHandover(SimulatedNode who, String replaced) {
     Node known = who.cluster().nodes().find(replaced);
     if (known == null || known.hasFailed()) {

@@ -8,8 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Reused addresses, lost and restored volumes, and removed nodes, in virtual time. It has the
- * properties of {@link SimulationTest}.
+ * Simulates reused addresses, lost and restored volumes, and removed nodes. Takes the same system
+ * properties as {@link SimulationTest}.
  */
 class ReplacementSimulationTest {
   private static final long SEEDS = Long.getLong("cluster.seeds", 12);

@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 
-/** Situations in which another process, or older data, turns up at a known address. */
+/** Scenarios in which a different node, or a node with older data, appears at a known address. */
 final class Replacements {
   private final Network network;
   private final Timeline timeline;
@@ -62,7 +62,7 @@ final class Replacements {
     agree();
   }
 
-  /** Two nodes exchange their addresses, and all others get new ones: no node finds another. */
+  /** Two nodes swap addresses and all others get new ones, so every saved address is wrong. */
   void exchangeTheOnlyKnownAddresses() {
     String first = nodes.get(0).ip();
     nodes.forEach(SimulatedNode::kill);
@@ -86,7 +86,7 @@ final class Replacements {
         .equals(node.ip());
   }
 
-  /** A master returns at once with a new ID, and is added again or not. */
+  /** A master restarts immediately with an empty volume and a new ID, and is sometimes re-added. */
   void loseVolume() {
     SimulatedNode master = shard().getFirst();
     String id = master.self().id();
@@ -122,7 +122,10 @@ final class Replacements {
             .dataset());
   }
 
-  /** The same, but the former master stays down, and may have the newest data. */
+  /**
+   * A shard is restored from before a failover, but its former master, which may have the newest
+   * data, stays down.
+   */
   void restoreShardWithoutItsFormerMaster() {
     List<SimulatedNode> shard = shard();
     snapshotsAndFailover(shard).forEach(SimulatedNode::restore);
@@ -245,7 +248,7 @@ final class Replacements {
 
   // Returning masters
 
-  /** Two masters take the same epoch, and one is replaced before it has heard of the other's. */
+  /** Two masters bump to the same epoch, and one fails over before it sees the collision. */
   void returnIntoAnEpochCollision() {
     List<SimulatedNode> shard = shard();
     SimulatedNode master = shard.getFirst();
@@ -284,7 +287,10 @@ final class Replacements {
     }
   }
 
-  /** With {@code cluster-require-full-coverage}, a node that names a remedy must not be ok. */
+  /**
+   * Whether the node's fault message contains the remedy. With {@code
+   * cluster-require-full-coverage}, its state must also not be ok.
+   */
   private boolean names(SimulatedNode node, String remedy) {
     return node.cluster().fault().contains(remedy)
         && !(configuration.requireFullCoverage() && node.cluster().isOk());
@@ -314,7 +320,10 @@ final class Replacements {
     Broken.unless(knowing == 1, "a forgotten node has joined again");
   }
 
-  /** A master that has replicas, followed by them, once they have synced and saved that. */
+  /**
+   * Returns a master followed by its replicas, after waiting for them to sync and persist their
+   * state.
+   */
   private List<SimulatedNode> shard() {
     timeline.pass(8_000);
     agree();

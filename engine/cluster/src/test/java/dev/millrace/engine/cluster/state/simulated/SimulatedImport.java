@@ -8,19 +8,20 @@ import java.util.BitSet;
 import java.util.function.Consumer;
 
 /**
- * The requests of one import, in the order in which the server sends them. The copy is modelled:
- * the reply to the pause carries the counter. It leaves every safety check to {@link Handoffs}, and
- * so tries to claim the slot whether or not it has its epochs, and its replicas have the copy.
+ * Sends the requests of one slot import in the same order as the server. The data copy is modelled
+ * by returning the counter in the reply to the pause. All safety checks are left to {@link
+ * Handoffs}: the import tries to claim the slot even if its epochs are not reserved or its replicas
+ * lack the copy.
  */
 final class SimulatedImport {
   private static final int RESENT_AFTER_MILLIS = 200;
 
-  /** What an importer can be made to do wrong, to see that the simulation notices it. */
+  /** Importer bugs that can be injected to verify that the simulation detects them. */
   enum Shortcut {
     NONE,
-    /** It claims the slot with an epoch that the source does not know. */
+    /** The importer claims the slot with an epoch that the source has not seen. */
     NO_FENCE,
-    /** It says that the copy ends at offset 0, which every replica has. */
+    /** The importer reports that the copy ends at offset 0, which every replica has reached. */
     NO_WAIT_FOR_REPLICAS,
     /** Writes are accepted during a handoff. */
     NO_PAUSE
@@ -46,7 +47,7 @@ final class SimulatedImport {
   private long copiedOffset;
   private boolean isOver;
 
-  /** {@code owner} is the source as the target knows it. */
+  /** {@code owner} is the target's view of the source node. */
   SimulatedImport(
       SimulatedNode source, Node owner, SimulatedNode target, int slot, Shortcut shortcut) {
     this.network = target.network;
@@ -127,7 +128,7 @@ final class SimulatedImport {
     }
   }
 
-  /** Now and then a message takes longer than the pause lasts. */
+  /** Sends a request, occasionally delaying it beyond the pause timeout. */
   private void send(Incarnation to, Consumer<Handoffs> request) {
     boolean isLate = network.random.nextInt(20) == 0;
     long delay = isLate ? network.random.nextInt(2_000) : network.latency();

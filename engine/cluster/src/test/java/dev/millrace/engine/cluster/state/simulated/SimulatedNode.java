@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The process that a {@link Cluster} lives in, and all that it has from outside. */
+/** The simulated process that hosts a {@link Cluster} and provides its clock, network and disk. */
 final class SimulatedNode extends SimulatedProcess implements World {
   private static final int TICK_MILLIS = 100;
 
@@ -45,7 +45,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     return ip;
   }
 
-  /** Its machine is somewhere else when it starts again. */
+  /** Assigns a new IP address for the next start. */
   void move() {
     moveTo(network.freeAddress());
   }
@@ -55,7 +55,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     network.tell(this, "is at " + ip + " from now on");
   }
 
-  /** A snapshot of all that it stores. */
+  /** A snapshot of a node's nodes.conf and dataset. */
   record Volume(String file, SimulatedServer.Data data) {
     static final Volume EMPTY = new Volume("", SimulatedServer.Data.NONE);
   }
@@ -64,7 +64,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     return new Volume(disk.file(), server.data());
   }
 
-  /** Kills it, and gives it another volume. */
+  /** Kills the node and replaces its volume. */
   void restore(Volume volume) {
     kill();
     network.tell(this, "--- restored to write " + volume.data.dataset());
@@ -77,7 +77,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     return cluster;
   }
 
-  /** The node as it sees itself. */
+  /** This node's entry in its own node table. */
   Node self() {
     return cluster.nodes().self();
   }
@@ -102,7 +102,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     after(TICK_MILLIS, this::tick);
   }
 
-  /** Has the node do something, and others look at what comes of it. */
+  /** Applies an event to the cluster state and notifies the observer. */
   void does(Consumer<Cluster> event) {
     event.accept(cluster);
     observer.happened(this);
@@ -134,7 +134,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     disk.write(content, then);
   }
 
-  /** What it is, and what it knows of the others. */
+  /** Describes the node's state and its view of the cluster. */
   String report() {
     return "%s%s, %s, finds the cluster %s:%n%s"
         .formatted(

@@ -15,8 +15,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server behind a node, as far as a cluster can tell: clients write to it, and it copies what
- * its master has. What it has it still has after a crash.
+ * A model of the server behind a cluster node: it accepts client writes and replicates from its
+ * master. Its data survives a crash.
  */
 final class SimulatedServer implements Host {
   private static final int WRITE_MILLIS = 60;
@@ -27,11 +27,11 @@ final class SimulatedServer implements Host {
   private static final long NEVER = Long.MAX_VALUE / 2;
 
   /**
-   * All that it has.
+   * The server's data.
    *
-   * @param dataset its last write
-   * @param slots those that have keys; never changed
-   * @param counters by slot; never changed
+   * @param dataset the ID of the last write
+   * @param slots the slots that have keys; immutable
+   * @param counters the counter of each slot; immutable
    */
   record Data(int dataset, long offset, BitSet slots, Map<Integer, Long> counters) {
     static final Data NONE = new Data(0, 0, new BitSet(), Map.of());
@@ -42,10 +42,10 @@ final class SimulatedServer implements Host {
   private final Writes writes;
   private Data data = Data.NONE;
 
-  /** Where the one is whom it follows; empty for a master. */
+  /** The IP address of the master; empty if this server is a master. */
   private String masterIp = "";
 
-  /** Counts whom it has followed, so that what comes from one before is passed over. */
+  /** Incremented on each change of master, so that data from an earlier link is ignored. */
   private int followed;
 
   private long copiedMillis;
@@ -53,7 +53,7 @@ final class SimulatedServer implements Host {
   private long stalledUntilMillis;
   private boolean holdsWrites;
 
-  /** Its last write as a master, until a copy of another master's data takes its place. */
+  /** The last write made as a master. Cleared by the first sync from a new master. */
   private int ownWrite;
 
   private boolean gaveWritesUp;
@@ -65,7 +65,7 @@ final class SimulatedServer implements Host {
     this.writes = writes;
   }
 
-  /** The process has started, as a replica where there is an address. */
+  /** Starts as a replica of {@code ip}, or as a master if {@code ip} is empty. */
   void start(String ip) {
     Broken.unless(
         ip.isEmpty() || !hasTakenWrites,
@@ -86,7 +86,7 @@ final class SimulatedServer implements Host {
     hasTakenWrites = false;
   }
 
-  /** Whether it has this write. */
+  /** Whether the dataset contains the write. */
   boolean has(int write) {
     return writes.has(data.dataset, write);
   }
@@ -103,29 +103,31 @@ final class SimulatedServer implements Host {
     return isMaster() && !holdsWrites;
   }
 
-  /** Whom it follows; null for a master, and where nobody is. */
+  /** The master of this server; null if this is a master or no node has the master's address. */
   @Nullable SimulatedNode master() {
     return network.at(masterIp);
   }
 
-  /** Whether it had writes as a master that are lost since it follows another. */
+  /** Whether writes accepted as a master were lost after demotion. */
   boolean gaveWritesUp() {
     return gaveWritesUp;
   }
 
-  /** Lets a replica stay behind by so much. */
+  /** Sets the replication lag. */
   void lag(int millis) {
     lagMillis = millis;
   }
 
-  /** Its replication link delivers nothing for a while, although its bus works. */
+  /** Stalls the replication link for {@code millis}, while the cluster bus keeps working. */
   void stall(int millis) {
     stalledUntilMillis = node.clock() + millis;
   }
 
   // Writes
 
-  /** Somebody writes to any slot now and then; it is accepted where the slot is served. */
+  /**
+   * Periodically tries a write to a random slot, which succeeds only if this node serves the slot.
+   */
   private void takeWrites() {
     int slot = network.random.nextInt(SlotTable.SLOTS);
     if (isMaster()
@@ -137,7 +139,7 @@ final class SimulatedServer implements Host {
     node.after(1 + network.random.nextInt(WRITE_MILLIS), this::takeWrites);
   }
 
-  /** A slot has keys from now on, or has none any more. */
+  /** Applies a write that makes a slot non-empty or empty. */
   void write(int slot, boolean keys) {
     BitSet slots = (BitSet) data.slots.clone();
     slots.set(slot, keys);
@@ -167,7 +169,7 @@ final class SimulatedServer implements Host {
     }
   }
 
-  /** Gets what the master has now, and again a little later. */
+  /** Copies the master's current data and schedules the next copy. */
   private void copy(int link) {
     if (link != followed) {
       return;
@@ -298,7 +300,7 @@ final class SimulatedServer implements Host {
     write(slot, false);
   }
 
-  /** There are none: {@link #drop} leaves nothing. */
+  /** Nothing to do, because {@link #drop} deletes keys immediately. */
   @Override
   public void forgetCopies(int slot) {}
 
@@ -312,7 +314,7 @@ final class SimulatedServer implements Host {
     holdsWrites = held;
   }
 
-  // Listeners
+  // Pub/Sub
 
   @Override
   public void leftShard(int slot) {}

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/** One run: its seed decides on the nodes and their settings, and on what goes wrong when. */
+/** One simulation run. The seed determines the nodes, their settings and the fault schedule. */
 final class Simulation implements Observer {
   private static final int MASTERS_LEAST = 3;
   private static final int NODES_LEAST = 5;
@@ -45,7 +45,7 @@ final class Simulation implements Observer {
     }
   }
 
-  /** Runs it, and fails when a promise is broken. */
+  /** Runs a scenario, and fails if an invariant is violated. */
   void run(Trouble trouble) {
     run(() -> {
       switch (trouble) {
@@ -108,7 +108,7 @@ final class Simulation implements Observer {
     agree();
   }
 
-  /** Several replicas want to be masters in one epoch, and those who have just voted die. */
+  /** Several replicas run for election in the same epoch, and voters crash right after voting. */
   private void loseVoters() {
     faults.disturbElections(20_000);
     for (int count = 2 + random.nextInt(4); count > 0; count--) {
@@ -119,7 +119,7 @@ final class Simulation implements Observer {
     agree();
   }
 
-  /** With nothing in the way a user has a master replaced soon, and not one write is lost. */
+  /** Without faults, a manual failover completes quickly and loses no writes. */
   private void replaceMaster() {
     SimulatedNode replica = network.nodes.getLast();
     timeline.pass(2_000);
@@ -132,7 +132,7 @@ final class Simulation implements Observer {
     }
   }
 
-  /** A user has a master replaced, whatever goes wrong meanwhile. */
+  /** Runs a manual failover under random faults. */
   private void disturbHandover() {
     network.slowDown(1 + random.nextInt(1_000));
     network.nodes.forEach(node -> node.server.lag(random.nextInt(3_000)));
@@ -150,7 +150,7 @@ final class Simulation implements Observer {
     agree();
   }
 
-  /** A user moves slots, and nodes die as soon as they have said that they have done their part. */
+  /** Migrates slots while nodes crash right after acknowledging a step. */
   private void moveSlots() {
     user.moveSlots();
     for (int count = random.nextInt(3); count > 0; count--) {
@@ -161,7 +161,10 @@ final class Simulation implements Observer {
     agree();
   }
 
-  /** Whoever is lost for good, all slots are served soon where somebody is left to do it. */
+  /**
+   * After a node is lost permanently, all slots must be served again, provided that its shard has
+   * another node.
+   */
   private void loseOneNode() {
     List<SimulatedNode> living = new ArrayList<>(network.nodes);
     SimulatedNode lost = living.remove(random.nextInt(living.size()));
@@ -173,7 +176,7 @@ final class Simulation implements Observer {
     }
   }
 
-  /** All is mended, all agree again, and leave it at that. */
+  /** Repairs all faults, then checks that the cluster converges and stays converged. */
   private void agree() {
     faults.mendAll();
     timeline.pass(5_000);

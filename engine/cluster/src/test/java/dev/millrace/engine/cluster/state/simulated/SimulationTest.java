@@ -6,11 +6,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /**
- * Nodes, their disks, a network and users in which anything may fail, in virtual time.
+ * Simulates nodes, disks, the network and operators under random faults, in virtual time.
  *
- * <p>The two tiers together run 60 seeds. {@code -Dcluster.seed=42} runs only the seed that a
- * failure has named, and {@code -Dcluster.story=1000} shows more of the events before it. To run
- * more seeds:
+ * <p>The two test tiers together run 60 seeds. {@code -Dcluster.seed=42} replays a failing seed,
+ * and {@code -Dcluster.story=1000} prints more of the events before the failure. To run more seeds:
  *
  * <pre>
  * config/run-test SimulationTest -Dcluster.seeds=10000

@@ -114,7 +114,7 @@ final class SlotMoveSimulation implements Observer {
     }
   }
 
-  /** It may be back before or after its replica has replaced it. */
+  /** Kills a node and restarts it after a random delay, before or after its replica is promoted. */
   private void kill(SimulatedNode node) {
     if (node.answers()) {
       network.tell(node, "is killed");

@@ -8,7 +8,7 @@ import dev.millrace.engine.cluster.state.Cluster;
 import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
-/** Has what the nodes log become part of the story, with their names instead of their IDs. */
+/** Copies the nodes' log messages into the simulation trace, replacing node IDs with names. */
 final class StateLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private static final Logger LOGGER =
       (Logger) LoggerFactory.getLogger(Cluster.class.getPackageName());
@@ -30,7 +30,7 @@ final class StateLog extends AppenderBase<ILoggingEvent> implements AutoCloseabl
     network.tell(named(event.getFormattedMessage()));
   }
 
-  /** The same text with names instead of IDs. */
+  /** Replaces the node IDs in the text with node names. */
   String named(String text) {
     return NODE.matcher(text).replaceAll(found -> name(found.group(1)));
   }

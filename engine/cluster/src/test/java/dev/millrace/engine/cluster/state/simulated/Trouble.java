@@ -1,23 +1,23 @@
 package dev.millrace.engine.cluster.state.simulated;
 
-/** What goes wrong in a run. */
+/** The fault scenario of a run. */
 enum Trouble {
   ANY,
   NONE,
 
-  /** Several replicas want to be masters at once, and voters die. */
+  /** Concurrent elections with crashing voters. */
   ELECTIONS,
 
-  /** A replica replaces a master that is up. */
+  /** A manual failover of a live master. */
   HANDOVER,
 
-  /** Slots are on their way. */
+  /** Slot migrations. */
   MOVED_SLOTS,
 
-  /** A node is gone for good. */
+  /** The permanent loss of a node. */
   LOST_NODE;
 
-  /** Half of the seeds have any trouble, the others one of a kind. */
+  /** Even seeds run {@code ANY}; odd seeds cycle through the scenarios. */
   static Trouble of(long seed) {
     return seed % 2 == 0 ? ANY : values()[(int) (seed / 2 % values().length)];
   }

@@ -12,14 +12,17 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** Somebody with redis-cli, who gives up when a node refuses or does not answer. */
+/**
+ * A simulated operator using redis-cli, who abandons an operation when a node returns an error or
+ * does not respond.
+ */
 final class User {
   private static final int PORT = 6379;
   private static final int BUS_PORT = 16379;
   private static final int PAUSE_MILLIS = 300;
   private static final int MOST_SLOTS = 5;
 
-  /** A ban lasts a minute, and longer by the pause of a node that reads the news late. */
+  /** Outlasts the one-minute ban after CLUSTER FORGET, which starts late on a paused node. */
   private static final int FORGOTTEN_MILLIS = 100_000;
 
   private final Network network;
@@ -32,7 +35,7 @@ final class User {
     this.promises = promises;
   }
 
-  /** Something that is done before the next one can be. */
+  /** An asynchronous step that calls {@code next} when it completes. */
   private interface Step {
     void take(Runnable next);
   }
@@ -41,7 +44,7 @@ final class User {
     tell(node, order, change, () -> {});
   }
 
-  /** Has a node do something, and goes on when it says that it has. */
+  /** Sends a CLUSTER command to a node, and runs {@code then} once it is acknowledged. */
   private void tell(SimulatedNode node, String order, Consumer<Changes> change, Runnable then) {
     if (!node.answers()) {
       return;
@@ -75,9 +78,9 @@ final class User {
     }
   }
 
-  // Making a cluster
+  // Cluster creation
 
-  /** Shares the slots out, and has the nodes meet. */
+  /** Distributes the slots among the masters and joins all nodes with CLUSTER MEET. */
   void create(List<SimulatedNode> masters) {
     int share = SlotTable.SLOTS / masters.size() + 1;
     for (int i = 0; i < masters.size(); i++) {
@@ -102,15 +105,15 @@ final class User {
     tell(node, "MEET " + other, changes -> changes.meet(other.ip(), PORT, BUS_PORT, other.ip()));
   }
 
-  /** Has a node follow a master. */
+  /** Sends CLUSTER REPLICATE. */
   void replicate(SimulatedNode node, SimulatedNode master) {
     String id = master.self().id();
     tell(node, "REPLICATE " + master, changes -> changes.replicate(id));
   }
 
-  // Changing it
+  // Reconfiguration
 
-  /** Changes something, whatever it is. */
+  /** Performs a random reconfiguration. */
   void change() {
     switch (random.nextInt(9)) {
       case 0 -> failover(Failover.FORCED);
@@ -122,7 +125,7 @@ final class User {
     }
   }
 
-  /** Those that do what they are told, and are of one kind as they see it themselves. */
+  /** The responsive nodes whose own state matches the predicate. */
   private List<SimulatedNode> those(Predicate<Node> kind) {
     return network.nodes.stream().filter(node -> node.answers() && kind.test(node.self())).toList();
   }
@@ -131,7 +134,7 @@ final class User {
     return all.get(random.nextInt(all.size()));
   }
 
-  /** Wants any replica to be the master. */
+  /** Sends CLUSTER FAILOVER to a random replica. */
   void failover(Failover how) {
     List<SimulatedNode> replicas = those(Node::isReplica);
     if (!replicas.isEmpty()) {
@@ -139,7 +142,7 @@ final class User {
     }
   }
 
-  /** Wants this replica to be the master. */
+  /** Sends CLUSTER FAILOVER to the given replica. */
   void failover(SimulatedNode replica, Failover how) {
     promises.ordered(replica, how);
     tell(replica, "FAILOVER " + how, changes -> changes.failover(how));
@@ -153,7 +156,7 @@ final class User {
     }
   }
 
-  /** Moves some slots from one master to another, unless there is something to be mended first. */
+  /** Migrates a few slots between two masters, but only if the cluster is healthy. */
   void moveSlots() {
     if (Agreement.missing(network.nodes) != null) {
       return;
@@ -200,7 +203,7 @@ final class User {
     }
   }
 
-  /** Takes a replica out of the cluster, and in again later. */
+  /** Removes a replica from the cluster and re-adds it later. */
   private void removeReplica() {
     List<SimulatedNode> replicas = those(Node::isReplica);
     if (replicas.isEmpty()) {
@@ -217,7 +220,7 @@ final class User {
     tell(replica, "RESET", changes -> changes.reset(false));
   }
 
-  /** Has all other nodes forget an ID. */
+  /** Sends CLUSTER FORGET for this ID to all other nodes. */
   void forget(String id) {
     for (SimulatedNode node : network.nodes) {
       if (!node.self().id().equals(id)) {
@@ -246,9 +249,9 @@ final class User {
     inTurn(moving(slot, from, to));
   }
 
-  // Mending it
+  // Repair
 
-  /** Has all nodes know each other. */
+  /** Rejoins removed nodes with CLUSTER MEET. */
   void reunite() {
     SimulatedNode first = network.nodes.getFirst();
     for (SimulatedNode node : network.nodes) {
@@ -259,7 +262,7 @@ final class User {
     }
   }
 
-  /** Closes slots that somebody has left on their way. */
+  /** Sends SETSLOT STABLE for every slot left in the migrating or importing state. */
   void closeSlots() {
     for (SimulatedNode node : network.nodes) {
       SlotTable slots = node.cluster().slots();

@@ -10,14 +10,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a TCP connection between two nodes. What is sent arrives in its order, however long it
- * takes: while the way is cut it is sent again and again, less and less often.
+ * One end of a TCP connection between two nodes. Data arrives in order; during a partition it is
+ * retransmitted with exponential backoff.
  */
 final class Wire implements Connection {
   private static final int RESENT_AFTER_MILLIS = 200;
   private static final int MOST_DOUBLINGS = 4;
 
-  /** Something on its way to this end. */
+  /** A message in flight to this end. */
   private record Underway(long arrivalMillis, int bytes, Runnable heard) {}
 
   private final SimulatedNode owner;
@@ -36,7 +36,7 @@ final class Wire implements Connection {
     owner.wires.add(this);
   }
 
-  /** Begins to connect, and tries that for so long. */
+  /** Starts connecting, retrying for up to {@code patienceMillis}. */
   static Wire connect(SimulatedNode from, String ip, Link link, long patienceMillis) {
     Wire wire = new Wire(from);
     wire.link = link;
@@ -139,7 +139,7 @@ final class Wire implements Connection {
     }
   }
 
-  /** Ends the connection: this end hears nothing more, the other one that it was lost. */
+  /** Closes this end, and notifies the peer of the disconnect. */
   @Override
   public void close() {
     if (open) {
@@ -152,7 +152,7 @@ final class Wire implements Connection {
     }
   }
 
-  /** Both ends hear that it was lost. */
+  /** Resets the connection, notifying both ends. */
   void reset() {
     Wire other = peer;
     if (other != null) {

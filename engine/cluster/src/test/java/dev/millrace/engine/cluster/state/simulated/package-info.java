@@ -1,11 +1,11 @@
 /**
- * Clusters in a simulated world: one thread, virtual time, and a seed that decides on everything.
+ * Deterministic cluster simulation: a single thread, virtual time, and one seed for all randomness.
  *
- * <p>Begin with {@code Simulation}, which is one run, and {@code Trouble}, which is what it is
- * about. {@code SimulatedNode} is a process with a node in it, with its {@code Disk}, its {@code
- * SimulatedServer} and its {@code Wire}s to others. {@code Faults} breaks all that, {@code User} is
- * somebody with redis-cli, {@code Promises} are what must hold whatever happens, and {@code
- * Agreement} is what must come back when all is well again.
+ * <p>Start with {@code Simulation}, which is one run, and {@code Trouble}, which lists the
+ * scenarios. {@code SimulatedNode} is a node's process, with its {@code Disk}, its {@code
+ * SimulatedServer} and {@code Wire}s to other nodes. {@code Faults} injects failures, {@code User}
+ * acts as an operator with redis-cli, {@code Promises} checks the safety invariants, and {@code
+ * Agreement} checks convergence after the faults end.
  */
 @NullMarked
 package dev.millrace.engine.cluster.state.simulated;

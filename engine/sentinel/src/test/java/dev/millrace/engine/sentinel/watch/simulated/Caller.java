@@ -5,7 +5,7 @@ import dev.millrace.engine.sentinel.watch.Connection;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A client that a test tells what to send, and that keeps what it hears. */
+/** A test-driven client that records replies, push messages and disconnects. */
 final class Caller extends Machine implements Connection.Listener {
   final List<String> heard = new ArrayList<>();
   private Connection connection;
@@ -16,12 +16,12 @@ final class Caller extends Machine implements Connection.Listener {
     connection = new Link(this, to.address, to.port, this);
   }
 
-  /** Sends a command; its answer comes with time. */
+  /** Sends a command without waiting for the reply. */
   void send(String command) {
     connection.send(List.of(command.split(" ")), reply -> heard.add(text(reply)));
   }
 
-  /** Sends a command, and lets time pass until it is answered. */
+  /** Sends a command and advances time until the reply arrives. */
   String ask(String command) {
     int before = heard.size();
     send(command);

@@ -14,9 +14,7 @@ final class Cluster {
   final List<SimulatedSentinel> sentinels = new ArrayList<>();
   final List<Group> groups = new ArrayList<>();
 
-  /**
-   * Whether servers and Sentinels speak of servers by their names, so that addresses can change.
-   */
+  /** Whether servers are addressed by host name, which allows their IP addresses to change. */
   final boolean byName;
 
   final int quorum;
@@ -80,7 +78,7 @@ final class Cluster {
     return lines;
   }
 
-  /** The servers that an address belongs or once belonged to; null when nobody had it. */
+  /** The group of the server that has or once had this address; null if there is none. */
   @Nullable Group groupAt(String address) {
     Machine there = network.everAt(address);
     for (Group group : groups) {
@@ -103,7 +101,7 @@ final class Cluster {
     sentinels.forEach(Machine::start);
   }
 
-  /** Whether all Sentinels know all others and all servers. */
+  /** Whether every Sentinel has discovered all other Sentinels and all servers. */
   boolean isAcquainted() {
     int others = 0;
     for (Group group : groups) {
@@ -121,7 +119,7 @@ final class Cluster {
     return true;
   }
 
-  /** Whether all Sentinels name a master for a group that is up, now that one server is not. */
+  /** Whether all Sentinels report the same master for the group, other than the lost server. */
   boolean doesWithout(Machine lost, Group group) {
     for (SimulatedRedis server : group.servers()) {
       if (server != lost && server.replication.isMaster()) {
@@ -132,7 +130,10 @@ final class Cluster {
     return false;
   }
 
-  /** Whether all Sentinels name one master for each group, which all others follow. */
+  /**
+   * Whether all Sentinels report the same master for each group, and all other servers replicate
+   * from it.
+   */
   boolean agrees() {
     for (Group group : groups) {
       SimulatedRedis master = group.followedByAll();
@@ -148,7 +149,7 @@ final class Cluster {
     return true;
   }
 
-  /** The host that a Sentinel calls the master. */
+  /** The master's host according to this Sentinel. */
   static String named(SimulatedSentinel sentinel, Group group) {
     String[] host = {""};
     sentinel

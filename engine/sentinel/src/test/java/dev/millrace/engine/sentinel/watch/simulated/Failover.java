@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * FAILOVER TO host port TIMEOUT ms, and ABORT: writes wait until a replica has everything and takes
- * over.
+ * Simulates {@code FAILOVER TO host port TIMEOUT ms} and {@code FAILOVER ABORT}. Writes are paused
+ * until the replica has caught up and is promoted.
  */
 record Failover(SimulatedRedis server, String host, String port, long end) {
   static Reply begin(SimulatedRedis server, List<String> words) {

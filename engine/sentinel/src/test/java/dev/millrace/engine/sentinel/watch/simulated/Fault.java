@@ -1,4 +1,4 @@
 package dev.millrace.engine.sentinel.watch.simulated;
 
-/** Something that has gone wrong, to whom, and how it is mended. */
+/** An injected fault: its description, the affected machine, and the action that repairs it. */
 record Fault(String what, Machine who, Runnable mended) {}

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Lets things go wrong, and mends them again. */
+/** Injects and repairs faults. */
 final class Faults {
-  /** A Sentinel has told another one that it wants it to lead. */
+  /** A pseudo-event: a Sentinel has sent its vote to a peer. */
   static final String VOTE_GIVEN = "vote given";
 
   private static final List<String> WORST_MOMENTS =
@@ -35,12 +35,12 @@ final class Faults {
     this.random = network.random;
   }
 
-  /** Lets something go wrong now, and mends it within some time. */
+  /** Injects a random fault now, and repairs it within {@code withinMillis}. */
   void strike(long withinMillis) {
     begin(any(), withinMillis);
   }
 
-  /** A user has a Sentinel replace a master that is up. */
+  /** Sends SENTINEL FAILOVER to a random Sentinel. */
   void replaceMaster(Group group) {
     SimulatedSentinel sentinel = one(cluster.sentinels);
     network.tell(sentinel, "--- told to replace " + group.name());
@@ -52,14 +52,14 @@ final class Faults {
     begin(cut(group.servers().get(0), group.servers().getLast()), 15_000);
   }
 
-  /** Has a master start again so quickly that nobody needs to take its place. */
+  /** Restarts the master too quickly to trigger a failover. */
   void restartMaster(Group group) {
     begin(killed(group.servers().get(0)), 1500);
   }
 
   /**
-   * Loses a master while messages take so long that several Sentinels want to replace it, and those
-   * who have just voted die.
+   * Kills the master on a slow network, so that several Sentinels run for election, and crashes
+   * Sentinels right after they vote.
    */
   void disturbElection(Group group, long withinMillis) {
     network.slowDown(1000);
@@ -69,7 +69,7 @@ final class Faults {
     deaths = 1 + random.nextInt(4);
   }
 
-  /** Loses one server of a group, mostly the master, in one of the ways in which that happens. */
+  /** Kills, suspends, isolates or powers off one server of a group, usually the master. */
   Fault loseServer(Group group) {
     List<SimulatedRedis> servers = group.servers();
     SimulatedRedis server = random.nextInt(4) == 0 ? one(servers) : servers.get(0);
@@ -162,7 +162,7 @@ final class Faults {
     who.start();
   }
 
-  /** Somebody has a replica follow another one, or nobody. */
+  /** Simulates an operator error: a replica is promoted or pointed at the wrong master. */
   private Fault misled(SimulatedRedis server, SimulatedRedis other) {
     if (other == server) {
       server.replication.promote();
@@ -172,7 +172,7 @@ final class Faults {
     return new Fault("misled", server, () -> {});
   }
 
-  /** Comes back empty, late enough for others to have what it had. */
+  /** Kills a server, which later restarts empty, after the others have received its writes. */
   private Fault withoutData(SimulatedRedis who) {
     who.kill();
     return new Fault("killed, its disk lost", who, who::startWithoutData);
@@ -184,7 +184,7 @@ final class Faults {
     return new Fault("the next dies at " + moment, who, () -> moment = "");
   }
 
-  /** Something has happened in a Sentinel, which may be the worst moment for it to die. */
+  /** Crashes the Sentinel if this event is the selected crash point. */
   void event(SimulatedSentinel who, String type) {
     if (deaths > 0 && type.equals(moment)) {
       deaths--;

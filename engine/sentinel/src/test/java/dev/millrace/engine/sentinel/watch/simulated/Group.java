@@ -3,9 +3,9 @@ package dev.millrace.engine.sentinel.watch.simulated;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What Sentinels know as one master: the servers, the first of which begins as the master. */
+/** A monitored master and its replicas. The first server is the initial master. */
 record Group(String name, List<SimulatedRedis> servers, Writer writer) {
-  /** The server that all others follow; null while there is none. */
+  /** The master that all other servers replicate from; null if there is none. */
   @Nullable SimulatedRedis followedByAll() {
     SimulatedRedis master = null;
     for (SimulatedRedis server : servers) {

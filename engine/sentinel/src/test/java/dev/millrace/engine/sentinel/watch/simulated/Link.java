@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A connection as its client has it: answers come in the order of the commands. */
+/** The client side of a connection. Replies arrive in command order. */
 final class Link implements Connection, Socket.End {
   private final ArrayDeque<Consumer<Reply>> awaited = new ArrayDeque<>();
   private final Listener listener;

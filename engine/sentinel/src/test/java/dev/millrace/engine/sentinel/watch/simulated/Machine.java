@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** A process with an address, at which others may connect to it. */
+/** A simulated process with a network address. */
 abstract class Machine extends SimulatedProcess {
   final Network network;
   final int port;
 
-  /** Where it is now, which the network decides. */
+  /** The current IP address, assigned by the network. */
   String address = "";
 
   final Set<Socket> sockets = new LinkedHashSet<>();
@@ -22,12 +22,12 @@ abstract class Machine extends SimulatedProcess {
     network.add(this);
   }
 
-  /** Somebody has connected. */
+  /** Accepts an incoming connection. */
   Socket.End accept(Socket socket) {
     throw new IllegalStateException(name + " listens nowhere");
   }
 
-  /** Whoever is connected hears of it. */
+  /** Closes all sockets, which notifies the peers. */
   @Override
   protected final void ended() {
     for (Socket socket : new ArrayList<>(sockets)) {

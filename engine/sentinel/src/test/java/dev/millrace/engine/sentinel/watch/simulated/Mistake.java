@@ -1,19 +1,21 @@
 package dev.millrace.engine.sentinel.watch.simulated;
 
-/** What the simulated world can be made to do wrong, to see that the promises notice it. */
+/**
+ * Bugs that can be injected into the simulation to verify that the invariant checks detect them.
+ */
 enum Mistake {
   NONE,
 
-  /** A Sentinel's disk says that it has what is gone after a crash. */
+  /** A Sentinel's disk acknowledges writes that a crash then loses. */
   FORGETFUL_DISK,
 
-  /** A Sentinel votes for whoever asks. */
+  /** A Sentinel votes for every candidate. */
   OBLIGING_VOTER,
 
-  /** What a Sentinel answers arrives as if it held the master to be down. */
+  /** Every is-master-down-by-addr reply is altered to report the master as down. */
   PESSIMISTIC_WIRE,
 
-  /** Servers say that they follow somebody else now, and do not. */
+  /** Servers acknowledge REPLICAOF host port but ignore it. */
   DEAF_SERVER,
 
   /** WAIT counts a replica that does not have the write. */

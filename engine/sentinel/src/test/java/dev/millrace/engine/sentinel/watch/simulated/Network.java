@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** What lies between the machines, with their addresses and names. */
+/** The simulated network between machines, including IP addresses and DNS. */
 final class Network extends SimulatedNetwork {
   final Mistake planted;
   private final List<Machine> machines = new ArrayList<>();
@@ -28,7 +28,7 @@ final class Network extends SimulatedNetwork {
     giveAddress(machine);
   }
 
-  /** Gives a machine an address that nobody has had; its name leads there from now on. */
+  /** Assigns a previously unused address to a machine, and updates its DNS name. */
   void giveAddress(Machine machine) {
     byAddress.values().remove(machine);
     String address = "10.0.0." + ++addressesGiven;
@@ -37,7 +37,9 @@ final class Network extends SimulatedNetwork {
     machine.address = address;
   }
 
-  /** Gives a machine the address of another, whose name still leads there. */
+  /**
+   * Moves a machine to the address of {@code from}, whose DNS name still resolves to that address.
+   */
   void takeAddress(Machine machine, Machine from) {
     byAddress.values().remove(machine);
     byAddress.put(from.address, machine);
@@ -52,7 +54,7 @@ final class Network extends SimulatedNetwork {
     return byAddress.get(address);
   }
 
-  /** Who has a name, or was the first to have an address. */
+  /** The machine with this host name, or the original owner of this IP address. */
   @Nullable Machine everAt(String host) {
     for (Machine machine : machines) {
       if (machine.name.equals(host)) {
@@ -62,7 +64,7 @@ final class Network extends SimulatedNetwork {
     return everByAddress.get(host);
   }
 
-  /** The address of a host, which may be one already; empty where there is none. */
+  /** Resolves a host name or IP literal; returns an empty string on failure. */
   String resolve(String host) {
     if (namesFail && !host.startsWith("10.")) {
       return "";
@@ -75,7 +77,7 @@ final class Network extends SimulatedNetwork {
     return host.startsWith("10.") ? host : "";
   }
 
-  /** Lets nobody find an address by a name. */
+  /** Sets whether DNS lookups fail. */
   void failNames(boolean fail) {
     namesFail = fail;
   }

@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The network and the processes of the simulation do what real ones do. */
+/** Tests that the simulated network and processes behave like real ones. */
 class NetworkTest {
   private final Network network = new Network(new SplittableRandom(1), Mistake.NONE);
   private final SimulatedRedis server = new SimulatedRedis(network, "server", new Writes());

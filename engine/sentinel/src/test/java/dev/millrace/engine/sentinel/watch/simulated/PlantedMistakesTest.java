@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** That no promise is broken says something only if a broken one is noticed. */
+/** Verifies that the simulation's invariant checks detect injected bugs. */
 @Tag("long")
 class PlantedMistakesTest {
   private static final int FEW_SEEDS = 200;

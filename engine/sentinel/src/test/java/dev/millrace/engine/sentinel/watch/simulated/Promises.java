@@ -10,18 +10,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Sentinels may never do, whatever happens, judged by what each of them says, sends and
- * writes:
+ * Checks the safety invariants against each Sentinel's events, messages and saved state:
  *
  * <ul>
- *   <li>No Sentinel votes for two in one epoch, nor are two elected in one.
- *   <li>Nobody is elected without a majority, nor holds a master to be down without the quorum.
- *   <li>Nobody promotes a replica who is not elected, but whom a user told to.
- *   <li>One epoch stands for one master's address, and epochs only grow.
+ *   <li>Each epoch has at most one vote per Sentinel and at most one leader.
+ *   <li>An election requires a majority, and ODOWN requires the quorum.
+ *   <li>Only an elected leader promotes a replica, except in a manual failover.
+ *   <li>Each config epoch has one master address, and epochs never decrease.
  * </ul>
  */
 final class Promises {
-  /** How old an opinion may be that a Sentinel still counts: five seconds, and its way there. */
+  /**
+   * The maximum age of a down report that counts towards the quorum: five seconds plus network
+   * delay.
+   */
   private static final long OPINION_MILLIS = 30_000;
 
   /** An epoch of one master. */
@@ -31,11 +33,11 @@ final class Promises {
 
   private record Opinion(String whose, String master) {}
 
-  /** What one Sentinel has shown of itself. */
+  /** The observed state of one Sentinel. */
   private static final class Seen {
     final Map<String, Long> written = new HashMap<>();
 
-    /** What it says may come before what it writes, and is forgotten when it dies in between. */
+    /** Announced epochs. They may be ahead of the saved epochs, so a crash may lose them. */
     final Map<String, Long> said = new HashMap<>();
 
     final Set<String> down = new HashSet<>();
@@ -62,7 +64,7 @@ final class Promises {
     return seen.computeIfAbsent(who, name -> new Seen());
   }
 
-  /** A Sentinel has started; it leads nobody any more. */
+  /** Resets the volatile state of a Sentinel that has started, including any leadership. */
   void started(String who) {
     Seen it = seen(who);
     it.said.clear();
@@ -137,7 +139,7 @@ final class Promises {
     }
   }
 
-  /** What it says is "ip,port,id,epoch,master,master's ip,master's port,master's epoch". */
+  /** Checks a hello message: "ip,port,id,epoch,master name,master ip,master port,config epoch". */
   private void hello(String who, String text) {
     Seen it = seen(who);
     if (text.equals(it.hello)) {
@@ -159,7 +161,7 @@ final class Promises {
         term);
   }
 
-  /** Whether it is the first time that a Sentinel tells whom it votes for. */
+  /** Records a Sentinel's reply, and returns whether it contains a new vote. */
   boolean answers(String who, List<String> words, Reply reply) {
     if (words.get(0).equalsIgnoreCase("failover") && reply instanceof Reply.Status) {
       seen(who).forced.add(words.get(1));
@@ -187,7 +189,7 @@ final class Promises {
     return other == null;
   }
 
-  /** A Sentinel has written its file. */
+  /** Checks that the epochs in a saved configuration file have not decreased. */
   void saved(String who, List<List<String>> lines) {
     for (List<String> line : lines) {
       if (line.get(0).endsWith("-epoch")) {

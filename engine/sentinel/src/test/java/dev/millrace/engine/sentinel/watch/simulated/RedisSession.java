@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** A client of a simulated Redis: a Sentinel, a replica, somebody who writes. */
+/** The server side of a connection to a simulated Redis from a Sentinel, replica or writer. */
 final class RedisSession extends Session {
   private static final Reply OK = new Reply.Status("OK");
   private static final List<String> ALWAYS =
@@ -87,7 +87,7 @@ final class RedisSession extends Session {
     answer(new Reply.Items(replies));
   }
 
-  /** Does what can be answered at once. */
+  /** Executes a non-blocking command. */
   private Reply now(String name, List<String> words) {
     return switch (name) {
       case "PING" -> new Reply.Status("PONG");
@@ -121,7 +121,7 @@ final class RedisSession extends Session {
     return authenticated ? OK : new Reply.Failure("WRONGPASS invalid username-password pair.");
   }
 
-  /** CLIENT SETNAME is of no consequence; CLIENT KILL TYPE spares who asks, and replicas. */
+  /** Ignores CLIENT SETNAME. CLIENT KILL TYPE skips the caller and replicas. */
   private Reply client(List<String> words) {
     if (words.get(1).equalsIgnoreCase("KILL")) {
       boolean subscribers = words.getLast().equalsIgnoreCase("pubsub");
@@ -156,7 +156,7 @@ final class RedisSession extends Session {
     return new Reply.Number(server.publish(channel, message));
   }
 
-  /** INCR answers with the number of the write. */
+  /** Handles INCR, replying with the ID of the write. */
   private Reply write() {
     if (!replication.isMaster()) {
       return new Reply.Failure("READONLY You can't write against a read only replica.");
@@ -199,7 +199,7 @@ final class RedisSession extends Session {
     return acknowledged == replication.offset();
   }
 
-  /** What INFO says of it. */
+  /** This replica's entry in the master's INFO. */
   String asReplica() {
     return "ip=%s,port=%s,state=online,offset=%d,lag=0"
         .formatted(replicaHost, replicaPort, acknowledged);

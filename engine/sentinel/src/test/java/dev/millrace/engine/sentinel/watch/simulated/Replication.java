@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a simulated Redis follows, who follows it, and the place in the stream it has come to. */
+/**
+ * The replication state of a simulated Redis: its master, its replicas, its replication IDs and its
+ * offset.
+ */
 final class Replication {
   private static final int TIMEOUT_MILLIS = 20_000;
   private static final int PING_PERIOD_MILLIS = 5_000;
@@ -67,7 +70,7 @@ final class Replication {
     return masterPort;
   }
 
-  /** The process has started, with what was on its disk. */
+  /** Restores the state from disk at startup. */
   void start(boolean withData, boolean fromLog, String savedMaster, int savedMasterPort) {
     link = null;
     linkUp = false;
@@ -89,7 +92,10 @@ final class Replication {
     }
   }
 
-  /** Goes on under a new ID; who has followed the old one up to here can follow this one. */
+  /**
+   * Switches to a new replication ID. Replicas of the previous ID can still resync partially up to
+   * the current offset.
+   */
   private void beginHistory() {
     idBefore = id;
     idBeforeEnd = offset + 1;
@@ -106,7 +112,7 @@ final class Replication {
     }
   }
 
-  /** Follows a replica that has everything, and is to take over. */
+  /** Becomes a replica of a caught-up replica, which PSYNC FAILOVER promotes. */
   void giveWayTo(String host, int port) {
     takesOver = true;
     follow(host, port);
@@ -129,7 +135,7 @@ final class Replication {
     }
   }
 
-  /** Once a second. */
+  /** Runs the replication cron, once per second. */
   void tick() {
     long now = server.clock();
     if (isMaster()) {
@@ -186,7 +192,7 @@ final class Replication {
     copying = false;
   }
 
-  /** The master has answered PSYNC: with where we stand, or what we are to load. */
+  /** Handles the reply to PSYNC: a partial resync, a full sync or an error. */
   private void begin(Link from, Reply reply) {
     heardAt = server.clock();
     boolean refused = !(reply instanceof Reply.Items);
@@ -212,7 +218,7 @@ final class Replication {
     takesOver = false;
   }
 
-  /** A copy is complete; what was written meanwhile is asked for as after any other break. */
+  /** Completes a full sync, then reconnects to fetch the writes made in the meantime. */
   private void loaded(Link from, Reply.Items copy) {
     adopt(copy, -1);
     if (link == from) {
@@ -221,7 +227,10 @@ final class Replication {
     }
   }
 
-  /** Takes up a history, which is the same as the one before up to some place, or to none. */
+  /**
+   * Adopts the master's replication ID and data. The previous ID stays valid up to {@code
+   * sameUpTo}, or not at all if that is negative.
+   */
   private void adopt(Reply.Items state, long sameUpTo) {
     if (!id.equals(text(state, 1))) {
       idBefore = sameUpTo < 0 ? NO_ID : id;
@@ -233,7 +242,7 @@ final class Replication {
     offset = number(state, 3);
   }
 
-  /** Answers a replica that has come to some place in a stream. */
+  /** Handles a replica's PSYNC. */
   Reply synchronize(RedisSession replica, String itsId, long from, boolean takeOver) {
     if (takeOver && (isMaster() || !itsId.equals(id))) {
       return new Reply.Failure("ERR PSYNC FAILOVER is not for this server.");
@@ -257,7 +266,10 @@ final class Replication {
             new Reply.Number(offset)));
   }
 
-  /** A piece of the stream has come: the dataset behind it, its end, a command to be repeated. */
+  /**
+   * Applies a stream chunk, which holds the resulting dataset, the end offset and an optional
+   * message to publish.
+   */
   private void take(Reply.Items piece) {
     heardAt = server.clock();
     if (linkUp) {
@@ -277,14 +289,14 @@ final class Replication {
     }
   }
 
-  /** Does a write. */
+  /** Applies and replicates a write, and returns its ID. */
   int write(Writes writes) {
     dataset = writes.write(dataset);
     feed(100, List.of());
     return dataset;
   }
 
-  /** Something more stands in the stream. */
+  /** Appends to the replication stream. */
   void feed(int bytes, List<Reply> command) {
     offset += bytes;
     List<Reply> piece = new ArrayList<>(4);
@@ -300,7 +312,7 @@ final class Replication {
     }
   }
 
-  /** The section of INFO. */
+  /** Appends the replication section of INFO. */
   void info(StringBuilder to) {
     line(to, "role", isMaster() ? "master" : "slave");
     if (!isMaster()) {

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** An address is not an identity, and a server that returns may be far behind. */
+/** Tests servers that reappear at a known address with stale data or as a different server. */
 class ReturningServersTest {
   private static final int SEEDS = 8;
 
@@ -71,7 +71,10 @@ class ReturningServersTest {
     simulation.checkHas(group, last);
   }
 
-  /** The master dies, and so do all others after its successor has taken writes. */
+  /**
+   * Fails over, lets the new master accept writes, and then kills all servers. Returns the new
+   * master.
+   */
   private static SimulatedRedis loseSuccessorToo(Simulation simulation) {
     Group group = simulation.group();
     SimulatedRedis former = group.servers().getFirst();

@@ -4,7 +4,9 @@ import dev.millrace.engine.client.Reply;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/** A connection as its server has it: a command waits until the one before it was answered. */
+/**
+ * The server side of a connection. Each command waits until the previous one has been replied to.
+ */
 abstract class Session implements Socket.End {
   final Socket socket;
   private final ArrayDeque<List<String>> waiting = new ArrayDeque<>();
@@ -14,7 +16,7 @@ abstract class Session implements Socket.End {
     this.socket = socket;
   }
 
-  /** Does a command, and has it answered by {@link #answer}, now or later. */
+  /** Executes a command. Must call {@link #answer}, either immediately or later. */
   abstract void command(List<String> words);
 
   @Override

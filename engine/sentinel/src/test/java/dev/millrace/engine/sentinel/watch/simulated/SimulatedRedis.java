@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A redis-server, as far as Sentinels, replicas and a client that writes can tell. */
+/** Models the behaviour of redis-server that Sentinels, replicas and writers can observe. */
 final class SimulatedRedis extends Machine {
   static final int PORT = 6379;
 
@@ -18,23 +18,21 @@ final class SimulatedRedis extends Machine {
   int priority = 100;
   boolean announced = true;
 
-  /** What REPLICAOF and INFO name it by: its name where true, else its address. */
+  /** Whether REPLICAOF and INFO identify this server by host name rather than by IP address. */
   boolean announcesName;
 
-  /** With replica-serve-stale-data no, a replica without its master answers hardly anything. */
+  /** Models replica-serve-stale-data. If false, a disconnected replica rejects most commands. */
   boolean servesStaleData = true;
 
   @Nullable String password;
 
-  /**
-   * With appendonly yes all data is there after a start, but not how far in which stream it was.
-   */
+  /** Models appendonly yes: a restart keeps the data but loses the replication ID and offset. */
   boolean keepsLog;
 
-  /** A script runs on and on. */
+  /** Whether a long-running script blocks the server. */
   boolean busy;
 
-  /** Writes wait while another server takes over. */
+  /** Whether writes are paused for a FAILOVER. */
   boolean holdsWrites;
 
   private String runId = "";
@@ -48,7 +46,7 @@ final class SimulatedRedis extends Machine {
     this.writes = writes;
   }
 
-  /** Starts it as a replica, which its configuration file says from then on. */
+  /** Starts the server as a replica, and saves that role in its configuration. */
   void startAsReplicaOf(SimulatedRedis master) {
     savedMaster = master.announcedHost();
     savedMasterPort = master.port;
@@ -77,7 +75,7 @@ final class SimulatedRedis extends Machine {
     after(1000, this::tick);
   }
 
-  /** Answers nearly nobody while a dataset is loaded. */
+  /** Simulates loading a dataset, during which most commands get LOADING. */
   void load(Runnable then) {
     loading = true;
     after(
@@ -95,7 +93,7 @@ final class SimulatedRedis extends Machine {
     return session;
   }
 
-  /** Why hardly any command is done now; null when there is no reason. */
+  /** The LOADING or BUSY error that most commands currently get, or null. */
   @Nullable String refusal() {
     if (loading) {
       return "LOADING Redis is loading the dataset in memory";
@@ -110,13 +108,13 @@ final class SimulatedRedis extends Machine {
     return !servesStaleData && !replication.isMaster() && !replication.linkUp();
   }
 
-  /** CONFIG REWRITE: what it follows now is what it follows after a start. */
+  /** Simulates CONFIG REWRITE by persisting the current master. */
   void saveConfiguration() {
     savedMaster = replication.masterHost();
     savedMasterPort = replication.masterPort();
   }
 
-  /** Tells all subscribers here. */
+  /** Delivers a message to all local subscribers and returns their number. */
   int publish(String channel, String message) {
     Reply told =
         new Reply.Items(

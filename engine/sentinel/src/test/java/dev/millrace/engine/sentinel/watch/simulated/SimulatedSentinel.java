@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The process that a {@link Sentinel} lives in, and all that it has from outside. */
+/** The simulated process that hosts a {@link Sentinel} and provides its clock, network and disk. */
 final class SimulatedSentinel extends Machine implements World {
   private Level logLevel = Level.NOTICE;
   static final int PORT = 26379;
 
-  /** Hears what a Sentinel does, and can have it killed at just that moment. */
+  /** Receives a Sentinel's events, and may crash the Sentinel at exactly that point. */
   interface Observer {
     void started(SimulatedSentinel who);
 
@@ -95,7 +95,7 @@ final class SimulatedSentinel extends Machine implements World {
     };
   }
 
-  /** An answer about a master, unless a mistake was planted that changes it. */
+  /** Alters an is-master-down-by-addr reply if the given bug is injected. */
   private Reply asTheWorldHasIt(Mistake mistake, List<String> words, Reply reply) {
     if (network.planted != mistake
         || !words.get(0).equals("is-master-down-by-addr")
@@ -164,7 +164,7 @@ final class SimulatedSentinel extends Machine implements World {
         });
   }
 
-  /** One file is written after the other; it is there a little before that is told. */
+  /** Saves run one at a time, and each is durable shortly before its callback runs. */
   @Override
   public void save(Consumer<@Nullable String> then) {
     List<List<String>> lines = sentinel.lines();
@@ -194,7 +194,7 @@ final class SimulatedSentinel extends Machine implements World {
     }
   }
 
-  /** A script that does nothing, and takes a moment for it. */
+  /** Simulates a script that succeeds after a short delay. */
   @Override
   public long start(List<String> words, ProgramEnd ended) {
     after(20, () -> ended.ended(0, 0));

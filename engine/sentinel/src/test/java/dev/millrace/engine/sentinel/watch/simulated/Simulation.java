@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
-/** One run: its seed decides on the servers and Sentinels, and on what goes wrong when. */
+/** One simulation run. The seed determines the servers, the Sentinels and the fault schedule. */
 final class Simulation implements SimulatedSentinel.Observer {
   private static final long ACQUAINTANCE_MILLIS = 30_000;
   private static final long REPLACEMENT_MILLIS = 90_000;
@@ -24,7 +24,7 @@ final class Simulation implements SimulatedSentinel.Observer {
   private final Set<SimulatedSentinel> started = new HashSet<>();
   private final Set<SimulatedSentinel> restarted = new HashSet<>();
 
-  /** The servers that a restarted Sentinel has taken for unrelated ones. */
+  /** The servers that a restarted Sentinel has misclassified as unrelated. */
   private final Set<Machine> unrecognized = new HashSet<>();
 
   Simulation(long seed, Mistake planted) {
@@ -36,12 +36,12 @@ final class Simulation implements SimulatedSentinel.Observer {
     faults = new Faults(cluster);
   }
 
-  /** Runs it, and fails when a promise is broken. */
+  /** Runs a random scenario, and fails if an invariant is violated. */
   void run() {
     run(this::drawScenario);
   }
 
-  /** Runs that scenario, once all Sentinels know all servers. */
+  /** Runs the scenario after all Sentinels have discovered all servers. */
   void run(Runnable scenario) {
     try {
       cluster.start();
@@ -95,7 +95,7 @@ final class Simulation implements SimulatedSentinel.Observer {
     agree();
   }
 
-  /** Somebody has a master follow its own replica, so that nobody takes writes. */
+  /** An operator makes the master a replica of its own replica, so no server accepts writes. */
   private void misleadMaster() {
     List<SimulatedRedis> servers = cluster.groups.get(0).servers();
     servers.get(0).replication.follow(servers.get(1).announcedHost(), servers.get(1).port);
@@ -103,7 +103,7 @@ final class Simulation implements SimulatedSentinel.Observer {
     agree();
   }
 
-  /** A master that is back soon with its data stays the master. */
+  /** A master that restarts quickly with its data must not be failed over. */
   private void restartMaster() {
     Group group = cluster.groups.get(0);
     faults.restartMaster(group);
@@ -113,7 +113,7 @@ final class Simulation implements SimulatedSentinel.Observer {
     group.writer().confirmed().forEach(write -> checkHas(group, write));
   }
 
-  /** When a user has a master replaced, not one write is lost, confirmed or not. */
+  /** A manual failover must lose no acknowledged write, even without WAIT. */
   private void loseNothing() {
     Group group = cluster.groups.get(0);
     faults.replaceMaster(group);
@@ -123,8 +123,8 @@ final class Simulation implements SimulatedSentinel.Observer {
   }
 
   /**
-   * One server is lost, for a moment or for good. If it was the master, another one takes over
-   * soon; if not, nothing changes. What a replica had confirmed before is there.
+   * One server fails, briefly or for longer. There must be a failover only if it was the master,
+   * and writes confirmed by WAIT must survive.
    */
   private void loseOneServer() {
     Group group = cluster.groups.get(0);
@@ -157,7 +157,7 @@ final class Simulation implements SimulatedSentinel.Observer {
     Broken.unless(has, "Write %d of %s is lost", write, group.name());
   }
 
-  /** All agree again, and leave it at that. */
+  /** Checks that the Sentinels and servers converge and stay converged. */
   void agree() {
     await(
         () -> {
@@ -169,7 +169,10 @@ final class Simulation implements SimulatedSentinel.Observer {
     Broken.unless(cluster.agrees(), "No lasting agreement: %s", cluster);
   }
 
-  /** A stock server forgets its history in its AOF. If the Sentinels have too, an operator acts. */
+  /**
+   * Acts as the operator who reattaches a stock server that restarted Sentinels cannot recognize,
+   * because loading its AOF reset its replication ID.
+   */
   private void adoptUnrecognized(Group group) {
     List<String> named =
         cluster.sentinels.stream().map(one -> Cluster.named(one, group)).distinct().toList();

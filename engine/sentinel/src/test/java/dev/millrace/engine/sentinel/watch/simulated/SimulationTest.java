@@ -6,11 +6,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /**
- * Sentinels, servers and a network in which anything may fail, in virtual time.
+ * Simulates Sentinels, servers and the network under random faults, in virtual time.
  *
- * <p>The two tiers together run 100 seeds. {@code -Dsentinel.seed=42} runs only the seed that a
- * failure has named, and {@code -Dsentinel.story=1000} shows more of the events before it. To run
- * more seeds:
+ * <p>The two test tiers together run 100 seeds. {@code -Dsentinel.seed=42} replays a failing seed,
+ * and {@code -Dsentinel.story=1000} prints more of the events before the failure. To run more
+ * seeds:
  *
  * <pre>
  * config/run-test SimulationTest -Dsentinel.seeds=10000

@@ -6,23 +6,20 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One end of a TCP connection. What is sent arrives in its order, however long it takes: while the
- * way is cut it is sent again and again.
- */
+/** One end of a TCP connection. Data arrives in order, and is retransmitted during a partition. */
 final class Socket {
-  /** Who holds a socket, and hears what comes. */
+  /** The handler of a socket's incoming messages. */
   interface End {
-    /** A client's command. */
+    /** Receives a client's command. */
     default void asked(List<String> words) {}
 
-    /** A server's answer. */
+    /** Receives a server's reply. */
     default void answered(Reply reply) {}
 
-    /** What a server says unasked. */
+    /** Receives a server's push message. */
     default void pushed(Reply message) {}
 
-    /** The other end has gone, or never was there. */
+    /** Called when the connection is closed or cannot be established. */
     void lost(String why);
   }
 
@@ -42,7 +39,7 @@ final class Socket {
     owner.sockets.add(this);
   }
 
-  /** Begins to connect; what is sent before the connection stands goes out then. */
+  /** Starts connecting. Messages are queued until the connection is established. */
   static Socket connect(Machine from, String address, int port, End end) {
     Socket socket = new Socket(from, end);
     socket.knock(address, port, 0);
@@ -91,12 +88,12 @@ final class Socket {
     }
   }
 
-  /** Whether the connection was made, and is there as far as this end knows. */
+  /** Whether the connection is established and still open at this end. */
   boolean stands() {
     return open && peer != null;
   }
 
-  /** Has the other end hear something. */
+  /** Sends a message to the other end. */
   void send(Consumer<End> heard) {
     if (!open) {
       return;
@@ -128,7 +125,7 @@ final class Socket {
     });
   }
 
-  /** Ends the connection: this end hears nothing more, the other one that it was lost. */
+  /** Closes this end, and notifies the peer of the disconnect. */
   void close() {
     if (open) {
       open = false;

@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that asks a Sentinel for the master, writes there, and counts on what WAIT says one
- * replica has.
+ * A client that discovers the master through a Sentinel, writes to it, and uses WAIT to confirm
+ * replication.
  */
 final class Writer extends Machine {
   private static final int PATIENCE_MILLIS = 3_000;
@@ -27,12 +27,12 @@ final class Writer extends Machine {
     this.sentinels = sentinels;
   }
 
-  /** All that a master has said it has done. */
+  /** All writes that a master acknowledged. */
   List<Integer> written() {
     return written;
   }
 
-  /** The writes that a replica had when they were done. */
+  /** The writes that WAIT confirmed on at least one replica. */
   List<Integer> confirmed() {
     return confirmed;
   }
@@ -98,7 +98,7 @@ final class Writer extends Machine {
     unlessSooner(500, this::ask);
   }
 
-  /** What to do next, if nothing else has to be done before. */
+  /** Schedules the next step, cancelling any previously scheduled step. */
   private void unlessSooner(long millis, Runnable work) {
     int step = ++steps;
     after(

@@ -1,5 +1,6 @@
 /**
- * Sentinels in a simulated world: one thread, virtual time, and a seed that decides on everything.
+ * Deterministic Sentinel simulation: a single thread, virtual time, and one seed for all
+ * randomness.
  */
 @NullMarked
 package dev.millrace.engine.sentinel.watch.simulated;
