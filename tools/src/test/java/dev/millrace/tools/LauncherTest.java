@@ -30,13 +30,13 @@ class LauncherTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "--help", "-h", "server --help", "aof -h"})
-  void shouldSayWhatThereIsWithoutBuildingIt(String arguments) throws Exception {
+  void shouldPrintHelpWithoutBuilding(String arguments) throws Exception {
     assertThat(run(arguments)).contains("server [redis.conf]", "compare HOST:PORT HOST:PORT");
     assertThat(filesOf(checkout)).containsExactly("millrace");
   }
 
   @Test
-  void shouldNameMavenWhereItIsMissing() throws Exception {
+  void shouldReportThatMavenIsMissing() throws Exception {
     Files.createDirectories(checkout.resolve("tools"));
     Files.copy(
         SCRIPT.resolveSibling("config/jdk.sh"),

@@ -88,7 +88,7 @@ class MonitoringTest {
   }
 
   @Test
-  void serversShouldExportValidMetricsAndAllThatTheRulesAndTheDashboardName() throws Exception {
+  void shouldExportValidMetricsCoveringTheAlertRulesAndDashboard() throws Exception {
     Node master = start(new Node(), "appendonly yes\nchange-stream-key changes");
     replication(master);
     sentinel(master);

@@ -26,17 +26,17 @@ class ServerFlagsTest {
   }
 
   @Test
-  void shouldNotLetTheYoungGenerationGrowAndItsPausesWithIt() throws Exception {
+  void shouldCapTheYoungGenerationToKeepPausesShort() throws Exception {
     assertThat(settings()).containsPattern(" MaxNewSize += 1048576 ");
   }
 
   @Test
-  void shouldLetTheUserAskForALargerOne() throws Exception {
+  void shouldLetTheUserEnlargeTheYoungGeneration() throws Exception {
     assertThat(settings("-Xmn16m")).containsPattern(" MaxNewSize += 16777216 ");
   }
 
   @Test
-  void shouldNameOnlyMethodsThatExistBecauseTheJvmIgnoresOthers() throws Exception {
+  void dontinlineFlagsShouldReferToExistingMethods() throws Exception {
     List<MatchResult> named =
         Pattern.compile("dontinline,(\\S+)::(\\w+)")
             .matcher(Files.readString(Path.of("../config/server.flags")))

@@ -30,7 +30,7 @@ class ComparisonTest {
   }
 
   @Test
-  void shouldChooseTheBestPeerForEachFigureAndNeverAnotherContender() {
+  void shouldCompareEachMetricWithTheBestPeerAndIgnoreNonPeers() {
     comparison.add(
         Map.of(
             "ours", sample(150, 4),
@@ -54,7 +54,7 @@ class ComparisonTest {
   }
 
   @Test
-  void shouldSeeFivePercentOnAMachineWhoseSpeedChangesByAFactorOfThree() {
+  void shouldDetectAFivePercentGainDespiteThreefoldMachineNoise() {
     SplittableRandom random = new SplittableRandom(2026);
     for (int round = 0; round < 28; round++) {
       double machine = random.nextDouble(50_000, 150_000);
@@ -73,7 +73,7 @@ class ComparisonTest {
   }
 
   @Test
-  void shouldCountEveryThreadAndTellTheJitCompilerApart() {
+  void shouldSumAllThreadsAndReportJitTimeSeparately() {
     Sample sample =
         new Sample(
             new Run(1000, SECOND, SECOND / 4),

@@ -40,7 +40,7 @@ class CpuQuotaTest {
 
   @ParameterizedTest
   @EnumSource(Version.class)
-  void shouldRefuseAndLeaveNothingWhereNoLimitCanBeSet(Version version, @TempDir Path plain) {
+  void shouldFailAndCleanUpIfTheQuotaCannotBeSet(Version version, @TempDir Path plain) {
     for (Path directory : List.of(plain, plain.resolve("missing"))) {
       assertThatIOException()
           .isThrownBy(() -> new CpuQuota(new Parent(directory, version), 1))

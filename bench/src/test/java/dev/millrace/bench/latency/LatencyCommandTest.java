@@ -76,7 +76,7 @@ class LatencyCommandTest {
   }
 
   @Test
-  void shouldCountTheRewritesOfAPeakAndWhatTheirForksWrite() throws IOException {
+  void shouldCountAofRewritesAndTheirDiskWritesDuringAPeak() throws IOException {
     int status =
         run(PEAK + "--contenders millrace,redis7 --seconds 9 --all auto-aof-rewrite-min-size=1mb");
 
@@ -115,7 +115,7 @@ class LatencyCommandTest {
   }
 
   @Test
-  void shouldLimitAServerByAQuotaOrSayWhyItCannot() throws IOException {
+  void shouldApplyACpuQuotaOrReportWhyItCannot() throws IOException {
     Path parent = CpuQuota.Parent.ofThisProcess().directory();
     List<Path> before = list(parent);
 
@@ -144,7 +144,7 @@ class LatencyCommandTest {
     "--all min-replicas-to-write=1, NOREPLICAS",
     "--busy-core 9999, cannot run a busy loop on core 9999"
   })
-  void shouldFailAndSayWhy(String options, String why) {
+  void shouldReportTheCauseOfAFailedRun(String options, String why) {
     int status = run("--contenders redis7 --keys 10 --warmup-seconds 0 " + options);
 
     assertThat(status).isEqualTo(ExitCode.SOFTWARE);
@@ -162,7 +162,7 @@ class LatencyCommandTest {
     "peak --rate 0, --rate must be at least 1",
     "--seconds 1 peak, 'peak'"
   })
-  void shouldRefuseWhatCannotBeMeasured(String arguments, String why) {
+  void shouldRejectInvalidOptions(String arguments, String why) {
     assertThat(run(arguments)).isEqualTo(ExitCode.USAGE);
     assertThat(progress.toString()).contains(why);
   }

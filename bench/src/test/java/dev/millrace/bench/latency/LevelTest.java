@@ -26,7 +26,7 @@ class LevelTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "%", "-1", "10k", "1e3", "NaN", "idle%"})
-  void shouldRefuseAnythingElse(String text) {
+  void shouldRejectInvalidLoadLevels(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Level.parse(text))
         .withMessageContaining("'" + text + "'");

@@ -36,7 +36,7 @@ class LoadGeneratorTest {
 
   @ParameterizedTest
   @EnumSource(Io.class)
-  void shouldCountAsManyRequestsAsTheServerOfEveryFormAndSize(Io io) throws Exception {
+  void requestCountsShouldMatchTheServersForEveryWorkloadAndValueSize(Io io) throws Exception {
     try (MeasuredServer server = redis();
         PlainClient client = new PlainClient(server.port());
         LoadGenerator generator = new LoadGenerator("cc", io, false)) {
@@ -70,7 +70,7 @@ class LoadGeneratorTest {
 
   @ParameterizedTest
   @EnumSource(Io.class)
-  void shouldSendTheArrivalsOfAPoissonProcessThatTheSeedDecides(Io io) throws Exception {
+  void shouldGenerateSeededPoissonArrivals(Io io) throws Exception {
     try (MeasuredServer server = redis();
         PlainClient client = new PlainClient(server.port());
         LoadGenerator generator = new LoadGenerator("cc", io, false);

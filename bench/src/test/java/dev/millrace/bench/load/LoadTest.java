@@ -18,7 +18,7 @@ class LoadTest {
   private static final long SEED = 4711;
 
   @Test
-  void shouldSendTheRequestsOfRedisBenchmarkWithKeysDrawnAnew() {
+  void shouldSendRedisBenchmarkRequestsWithFreshKeysInEachBatch() {
     long[] next = {7};
     RequestBatch batch = new RequestBatch(Form.SET, 0, 2, "xxx", () -> next[0]++);
     assertThat(text(batch.drawn()))
@@ -31,7 +31,7 @@ class LoadTest {
 
   @ParameterizedTest
   @EnumSource(Form.class)
-  void shouldWriteEveryFormAsWholeArguments(Form form) {
+  void shouldEncodeEveryWorkloadAsValidResp(Form form) {
     for (int first = 0; first < 5; first++) {
       RequestBatch batch = new RequestBatch(form, first, 1, "xxxxx", () -> 42);
       List<String> words = form.words(first);
@@ -45,7 +45,7 @@ class LoadTest {
   }
 
   @Test
-  void connectionsThatSendOneRequestAtATimeShouldShareOutTheRequestsOfAForm() {
+  void shouldSpreadTheCommandMixAcrossUnpipelinedConnections() {
     List<String> sent = new ArrayList<>();
     for (int connection = 0; connection < 5; connection++) {
       RequestBatch batch = new RequestBatch(Form.CACHE, connection, 1, "x", () -> 42);
@@ -55,7 +55,7 @@ class LoadTest {
   }
 
   @Test
-  void shouldCountWholeRepliesHoweverTheyAreCut() {
+  void shouldCountRepliesAtEverySplitPosition() {
     byte[] replies =
         ("+OK\r\n:12\r\n$-1\r\n$0\r\n\r\n$5\r\nab\r\nc\r\n+QUEUED\r\n*0\r\n"
                 + "*2\r\n*2\r\n:1\r\n$1\r\nx\r\n$2\r\nyz\r\n*-1\r\n+OK\r\n")
@@ -79,7 +79,7 @@ class LoadTest {
   }
 
   @Test
-  void shouldDrawEveryKeyAboutAsOftenAsAnyOther() {
+  void shouldDrawKeysUniformly() {
     int[] drawn = draw(KeyDraw.uniform(10, new SplittableRandom(SEED)), 10);
     for (int count : drawn) {
       assertThat(count).as("seed %d", SEED).isBetween(9_500, 10_500);

@@ -63,7 +63,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldShowWhoNeedsAFullSyncAfterAnOutage() {
+  void shouldReportWhichServersNeedAFullSyncAfterAnOutage() {
     Map<String, Map<String, String>> table =
         run(
             "outage --gigabytes 0.005 --seconds 1.5 --undisturbed-seconds 0.5 --rate 2000"
@@ -143,14 +143,14 @@ class ReplicationRunsTest {
   }
 
   @Test
-  void shouldSayThatASlowVolumeNeedsACompiler() {
+  void slowVolumeShouldReportAMissingCCompiler() {
     assertThat(failure(millrace(), "slow-volume --cc /no/such/cc"))
         .contains("a C compiler is required", "/no/such/cc");
   }
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldMeasureHowFastReplicasApplyWhatTheyMissed() {
+  void shouldMeasureTheReplicaApplyRate() {
     Map<String, Map<String, String>> table =
         run("apply --writes 5000 --keys 100 --rounds 1 --connections 5");
     for (String each : List.of(MILLRACE, REDIS)) {
@@ -193,7 +193,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldMeasureTheStreamFromFilesBesideABareSendfile() {
+  void shouldCompareAofTransferSpeedWithBareSendfile() {
     Map<String, String> speeds =
         column(run("transfer --gigabytes 0.02 --rounds 2 --millrace aof-segment-size=8mb"), "MB/s");
     assertThat(number(speeds, "bare sendfile")).isPositive();
@@ -222,7 +222,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldMoveSlotsUnderWritesWithoutLosingOne() {
+  void shouldMigrateSlotsWithoutLosingWrites() {
     String few = " --slots 200 --gigabytes 0.002 --value-bytes 500 --hash-fields 2000 --rate 1000";
     Map<String, Map<String, String>> both = run("move --undisturbed-seconds 0.5" + few);
     Map<String, Map<String, String>> killed =
@@ -239,7 +239,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldMeasureWritesThatVotersKeepAndAFailover() {
+  void shouldMeasureSynchronousWritesAndFailoverTime() {
     Map<String, Map<String, String>> table =
         run("voters --rounds 1 --seconds 0.5 --failovers 1 --connections 5");
     assertThat(table).hasSize(4);
@@ -250,7 +250,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldMeasureReadsOnAFollowerAndWritesBesideASlowOne() {
+  void shouldMeasureFollowerReadsAndWritesWithASlowFollower() {
     Map<String, Map<String, String>> table =
         run("followers --rounds 1 --seconds 0.3 --settle-seconds 0.3 --connections 5");
     assertThat(table).hasSize(6);
@@ -260,7 +260,7 @@ class ReplicationRunsTest {
   }
 
   @Test
-  void shouldRefuseWhatCannotBeMeasured() {
+  void shouldRejectInvalidOptions() {
     for (String words :
         List.of(
             "outage --seconds 1 --undisturbed-seconds 2",

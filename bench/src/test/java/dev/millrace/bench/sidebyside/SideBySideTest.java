@@ -62,7 +62,7 @@ class SideBySideTest {
   }
 
   @Test
-  void shouldShareTheRoundsAmongStartsOfServersThatSpeakTls(@TempDir Path directory)
+  void shouldSplitRoundsAcrossServerRestartsWithTls(@TempDir Path directory)
       throws IOException {
     Path log = directory.resolve("millrace.log");
     Path out = directory.resolve("tables.md");
@@ -114,7 +114,7 @@ class SideBySideTest {
     "--also Millrace=redis-server, the same title",
     "--also valkey, is not TITLE=PATH"
   })
-  void shouldRefuseWhatCannotBeMeasured(String options, String why) {
+  void shouldRejectInvalidOptions(String options, String why) {
     assertThat(run(options)).isEqualTo(ExitCode.USAGE);
     assertThat(progress.toString()).contains(why);
   }

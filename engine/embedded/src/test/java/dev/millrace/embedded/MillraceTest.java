@@ -80,7 +80,7 @@ class MillraceTest {
   }
 
   @Test
-  void shouldFindItsDataAgain(@TempDir Path directory) {
+  void shouldPersistDataAcrossRestarts(@TempDir Path directory) {
     try (Millrace server = Millrace.in(directory).with("databases", "3").start();
         Jedis client = connect(server)) {
       client.select(2);
@@ -94,7 +94,7 @@ class MillraceTest {
   }
 
   @Test
-  void shouldSaveWhenItIsClosedWhatIsInNoLog(@TempDir Path directory) {
+  void shouldSaveAnRdbOnCloseWhenAofIsOff(@TempDir Path directory) {
     Millrace.Setup saving =
         Millrace.in(directory).with("appendonly", "no").with("save", "3600", "1000");
     try (Millrace server = saving.start();
@@ -127,7 +127,7 @@ class MillraceTest {
   }
 
   @Test
-  void shouldLeaveNoFilesUnlessToldWhere() {
+  void shouldDeleteItsTemporaryDirectoryOnClose() {
     Path directory;
     try (Millrace server = Millrace.with("appendonly", "yes").start()) {
       directory = server.directory();
@@ -199,7 +199,7 @@ class MillraceTest {
   }
 
   @Test
-  void shouldNameTheFlagsThatAPlainJvmLacksAndRunWithThem() throws Exception {
+  void shouldReportMissingJvmFlagsAndStartOnceTheyAreSet() throws Exception {
     String complaint = run(List.of(), USAGE);
     assertThat(complaint).contains("Millrace needs these JVM flags");
     List<String> flags =

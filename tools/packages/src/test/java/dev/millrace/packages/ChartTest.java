@@ -143,7 +143,7 @@ class ChartTest {
         "restore.to=yesterday | restore.url",
         "backup.url=s3://b/p,restore.url=s3://b/p/ | restore.url must differ"
       })
-  void shouldRefuseAMistakeByName(String values, String name) throws Exception {
+  void shouldRejectAnInvalidValueAndNameIt(String values, String name) throws Exception {
     Program refused = helm(values, "template", "db");
 
     assertThat(refused.status()).isNotZero();
@@ -184,7 +184,7 @@ class ChartTest {
   }
 
   @Test
-  void theIdsShouldBeOmittedWhereThePlatformAssignsThem() throws Exception {
+  void shouldOmitUserAndGroupIdsWhenThePlatformAssignsThem() throws Exception {
     String omit = "pods: {omitIds: true}";
     assertThat(parent(omit, omit + ", nameOverride: queue").outputOfSuccess())
         .contains("runAsNonRoot")
@@ -243,7 +243,7 @@ class ChartTest {
   }
 
   @Test
-  void aProxyShouldOutlastItsEndpoint() throws Exception {
+  void theProxyShouldSleepInAPreStopHook() throws Exception {
     assertThat(render("mode=voters")).contains("preStop: {exec: {command: [sleep,");
   }
 
@@ -271,13 +271,13 @@ class ChartTest {
   }
 
   @Test
-  void nodesShouldBeProbedForMembershipIfTheirImageKnowsIt() throws Exception {
+  void shouldUseTheMemberReadinessProbeIfTheImageSupportsIt() throws Exception {
     assertThat(render("mode=voters")).contains("/readyz?role=member");
     assertThat(render("mode=voters,image.tag=0.1.0")).doesNotContain("/readyz?role=member");
   }
 
   @Test
-  void theRulesShouldBeThoseOfTheManual() throws Exception {
+  void theAlertRulesShouldMatchTheManual() throws Exception {
     assertThat(render("monitoring.rules=true"))
         .containsIgnoringWhitespaces(Files.readString(Path.of("../../docs/alerts.yml")));
   }

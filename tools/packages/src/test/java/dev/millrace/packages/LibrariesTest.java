@@ -32,7 +32,7 @@ class LibrariesTest {
   }
 
   @Test
-  void aNativeLibraryShouldBringTheLicenceOfWhatIsLinkedIntoIt() throws IOException {
+  void shouldIncludeTheLicencesOfCodeLinkedIntoANativeLibrary() throws IOException {
     declare("natives", "liblua5164.so", "LICENSE");
     List<Component> found = find("liblua5164.so");
 
@@ -41,7 +41,7 @@ class LibrariesTest {
   }
 
   @Test
-  void aPortShouldBringTheLicenceOfItsOriginal() throws IOException {
+  void shouldIncludeTheUpstreamLicenceOfAPortedLibrary() throws IOException {
     declare("re2j", "com/google/re2j/RE2.class");
 
     assertThat(BillOfMaterials.notices(find("com/google/re2j/RE2.class")))

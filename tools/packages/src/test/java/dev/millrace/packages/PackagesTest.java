@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 class PackagesTest {
   private static final Pattern FORMER_NAMES = Pattern.compile("slave|ziplist|lua-time-limit");
-  private static final Path MADE = BuildDirectory.PATH.toAbsolutePath();
+  private static final Path PACKAGE_DIRECTORY = BuildDirectory.PATH.toAbsolutePath();
 
   private static final String SMALL_DEMO =
       "millrace demo --dataset-mb 3 --missed-mb 6 --segment-mb 1 --calm-seconds 1 --dir .";
@@ -54,7 +54,7 @@ class PackagesTest {
   private final int port = ServerProcess.freePort();
 
   private static String made(String ending) throws IOException {
-    try (Stream<Path> files = Files.list(MADE)) {
+    try (Stream<Path> files = Files.list(PACKAGE_DIRECTORY)) {
       return files
           .map(Path::toString)
           .filter(file -> file.endsWith(ending))
@@ -98,7 +98,7 @@ class PackagesTest {
   }
 
   @Test
-  void archiveShouldServeWhereNoJavaIs() throws Exception {
+  void archiveShouldRunWithoutAnInstalledJava() throws Exception {
     run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
     Path data = Files.createDirectory(directory.resolve("data"));
     String program = directory.resolve("bin/millrace").toString();
@@ -155,7 +155,7 @@ class PackagesTest {
   }
 
   @Test
-  void configurationShouldExplainEveryDirectiveAndBeOne() throws Exception {
+  void sampleConfigShouldDocumentEveryDirectiveAndBeValid() throws Exception {
     run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
     String text = Files.readString(directory.resolve("conf/millrace.conf"));
     Pattern directive = Pattern.compile("(?m)^# .+[.]\n#([a-z0-9_-]+) (.+)$");
@@ -233,7 +233,7 @@ class PackagesTest {
   }
 
   @Test
-  void everyPackageShouldListWhatItBundlesWithItsLicences() throws Exception {
+  void everyPackageShouldIncludeLicenceNoticesAndAnSbom() throws Exception {
     run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
     run("dpkg-deb", "-x", made(".deb"), "deb");
     Path image = imageRoot().resolve("usr/share/doc/millrace");
@@ -294,7 +294,7 @@ class PackagesTest {
 
   @ParameterizedTest
   @CsvSource({"enable, enabled", "disable, disabled"})
-  void upgradeFromTheFirstReleaseShouldKeepConfigurationDataAndWhetherTheServiceIsEnabled(
+  void upgradeFromTheFirstReleaseShouldKeepConfigDataAndServiceState(
       String choice, String state) throws Exception {
     String script =
         """
@@ -350,7 +350,7 @@ class PackagesTest {
   }
 
   @Test
-  void imageShouldAcceptTheCommandLinesOfTheOfficialOne() throws Exception {
+  void imageShouldAcceptTheCommandLinesOfTheOfficialRedisImage() throws Exception {
     String script =
         """
         docker-entrypoint.sh redis-server --version; docker-entrypoint.sh --help; docker-entrypoint.sh bash -c 'id redis'
@@ -374,7 +374,7 @@ class PackagesTest {
   }
 
   @Test
-  void imageShouldTakeOverOnlyItsOwnFilesInAVolume() throws Exception {
+  void imageShouldChownOnlyItsOwnFilesInAVolume() throws Exception {
     String script =
         """
         chown 0:0 .; chmod 755 .

@@ -113,7 +113,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void restoreShouldRefuseACommandThatContradictsItsProof(@TempDir Path other) throws IOException {
+  void restoreShouldRejectACommandWithAChecksumMismatch(@TempDir Path other) throws IOException {
     append(segments().getLast(), "*2\r\n$4\r\nPING\r\n$15\r\ncrc32c:00000000\r\n" + SET_OF_ZEROS);
 
     CommandLineRun run = CommandLineRun.of("restore", data, other.resolve("new"));
@@ -123,7 +123,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void restoreShouldKeepADoubt(@TempDir Path other) throws IOException {
+  void restoreShouldMarkAPossiblyCorruptCommandWithADoubtFile(@TempDir Path other) throws IOException {
     String last = segments().getLast();
     long command = startOf(last) + Files.size(log.resolve(last));
     append(last, SET_OF_ZEROS);
@@ -152,14 +152,14 @@ class AofCommandsTest {
   }
 
   @Test
-  void verifyShouldFindAWholeLogWhole() throws IOException {
+  void verifyShouldAcceptAnIntactAof() throws IOException {
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
     assertThat(run.out()).contains("Intact: 1 base, " + segments().size() + " segments, ");
     assertThat(run.status()).isZero();
   }
 
   @Test
-  void verifyShouldNameTheFirstDamagedByteAndTruncateShouldMendIt() throws Exception {
+  void verifyShouldReportTheFirstCorruptByteAndTruncateShouldRepairTheAof() throws Exception {
     String damaged =
         segments().stream()
             .filter(s -> startOf(s) > 0 && after(s))
@@ -210,7 +210,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void verifyShouldSayThatDamageBeforeTheBaseNeedsNoMending() throws IOException {
+  void verifyShouldNotSuggestTruncatingForCorruptionBeforeTheBase() throws IOException {
     flip(segments().getFirst(), 500);
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
     assertThat(run.status()).isEqualTo(1);
@@ -221,7 +221,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void verifyShouldFindADamagedBaseWithAndWithoutTheLedger() throws IOException {
+  void verifyShouldDetectACorruptBaseWithAndWithoutTheLedger() throws IOException {
     flip(base(), 1000);
     CommandLineRun withLedger = CommandLineRun.of("aof", "verify", data);
     assertThat(withLedger.status()).isEqualTo(1);
@@ -251,7 +251,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void aTornTailShouldBeANoteAndNoDamage() throws IOException {
+  void shouldReportATornTailAsANoteRatherThanAsCorruption() throws IOException {
     String last = segments().getLast();
     long end = startOf(last) + Files.size(log.resolve(last));
     append(last, "*3\r\n$3\r\nSET\r\n$1\r\nk");
@@ -284,7 +284,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void whatWasGivenUpShouldBeListedAndDumpedByItsPath() throws IOException {
+  void shouldListRolledBackWritesAndDumpThemByFilePath() throws IOException {
     String part = "*2\r\n$4\r\nINCR\r\n$4\r\nlost\r\n";
     String name = "cut-" + "a".repeat(40) + "-700-" + (700 + part.length()) + ".aof";
     Files.writeString(log.resolve(name), part, StandardCharsets.US_ASCII);
@@ -300,7 +300,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void dumpShouldKeepToTheRangeAndPrintWholeValuesWhenAsked() {
+  void dumpShouldHonorTheFromToAndFullOptions() {
     List<String> all = CommandLineRun.of("aof", "dump", data).lines();
     String large = all.get(4);
     long from = Long.parseLong(large.substring(0, large.indexOf(' ')));
@@ -314,7 +314,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void dumpShouldStopAtBytesThatAreNoCommand() throws IOException {
+  void dumpShouldStopAtMalformedData() throws IOException {
     flip(segments().getFirst(), 0);
     CommandLineRun run = CommandLineRun.of("aof", "dump", data);
     assertThat(run.status()).isEqualTo(1);
@@ -322,7 +322,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void truncateShouldEndTheLogAtTheLastWholeCommandBefore() throws Exception {
+  void truncateShouldRoundDownToACommandBoundary() throws Exception {
     List<String> commands =
         CommandLineRun.of("aof", "dump", data).lines().stream()
             .filter(line -> !line.startsWith("#"))
@@ -339,7 +339,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void truncateShouldGoBackToATimeBeforeAMistake() throws Exception {
+  void truncateShouldRecoverToAPointInTime() throws Exception {
     long mistakeSecond;
     try (LiveServer server = new LiveServer(data)) {
       server.client().set("last", "one");
@@ -373,7 +373,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void truncateShouldSayWhichTimesItCannotGoBackTo() {
+  void truncateShouldRejectInvalidOrOutOfRangeTimes() {
     CommandLineRun early = CommandLineRun.of("aof", "truncate", data, "--time", "1000000000");
     assertThat(early.status()).isEqualTo(1);
     assertThat(early.err()).contains("the AOF has no timestamp before 20");
@@ -385,7 +385,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void truncateShouldRefuseALogThatAProcessHasOpen() throws Exception {
+  void truncateShouldRefuseAnAofThatAProcessHasOpen() throws Exception {
     Path last = log.resolve(segments().getLast());
     long size = Files.size(last);
     Process user = new ProcessBuilder("tail", "-f", last.toString()).start();
@@ -403,7 +403,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void truncateShouldRefuseTheLogOfAServerWhoseProcessIsNotToBeSeen() throws Exception {
+  void truncateShouldRefuseALockedAofEvenIfItsProcessIsNotVisible() throws Exception {
     // The process scan skips this JVM, so the in-process server is as invisible as one in another
     // container.
     try (LiveServer server = new LiveServer(data)) {
@@ -428,7 +428,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void shouldComplainInOneLineOfWhatIsNoLog(@TempDir Path empty) {
+  void shouldPrintAOneLineErrorForAPathWithoutAnAof(@TempDir Path empty) {
     CommandLineRun none = CommandLineRun.of("aof", "verify", empty);
     assertThat(none.status()).isEqualTo(1);
     assertThat(none.err().lines()).singleElement().asString().contains(empty + " contains no AOF");

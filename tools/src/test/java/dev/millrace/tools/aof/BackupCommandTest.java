@@ -43,7 +43,7 @@ class BackupCommandTest {
   }
 
   @Test
-  void shouldGoOnByWhatIsMissingAndBeServedAsItWas() throws Exception {
+  void shouldResumeWithAPartialResyncAndLoadAsADataDirectory() throws Exception {
     String expected;
     try (LiveServer server = new LiveServer(data, "--enable-debug-command", "yes")) {
       write(server.client(), 0, 1000);
@@ -59,7 +59,7 @@ class BackupCommandTest {
   }
 
   @Test
-  void shouldKeepWhatItHasWhenTheServerHasAnotherHistory() throws Exception {
+  void shouldKeepTheOldBackupWhenTheServerHasAnUnrelatedHistory() throws Exception {
     int port;
     try (LiveServer server = new LiveServer(data)) {
       port = server.port();

@@ -30,14 +30,14 @@ class CommandTextTest {
   }
 
   @Test
-  void shouldQuoteOnlyWhatIsNotPlain() {
+  void shouldQuoteArgumentsOnlyWhenNeeded() {
     assertThat(text(false, "SET", "k:1", "a b")).isEqualTo("SET k:1 \"a b\"");
     assertThat(text(false, "SET", "", "\"\\'\r\n\t\u00ff\u0000"))
         .isEqualTo("SET \"\" \"\\\"\\\\'\\r\\n\\t\\xff\\x00\"");
   }
 
   @Test
-  void shouldShortenLongWordsUnlessAskedNotTo() {
+  void shouldAbbreviateLongArgumentsUnlessFullIsSet() {
     String word = "x".repeat(65);
     assertThat(text(false, "SET", "k", word))
         .isEqualTo("SET k " + "x".repeat(40) + "...(65 bytes)");
@@ -46,7 +46,7 @@ class CommandTextTest {
   }
 
   @Test
-  void shouldWalkFromCommandToCommand() {
+  void shouldIterateOverCommands() {
     String many = command("DEL", "a", "b", "c", "d", "e", "f", "g", "h", "i");
     StreamCursor cursor = over(command("PING") + many);
     List<Long> starts = new ArrayList<>();
@@ -72,7 +72,7 @@ class CommandTextTest {
         "*",
         ""
       })
-  void shouldStopAtWhatIsNoWholeCommand(String bytes) {
+  void shouldStopAtAnIncompleteOrMalformedCommand(String bytes) {
     StreamCursor cursor = over(command("PING") + bytes);
     assertThat(cursor.next()).isTrue();
     assertThat(cursor.next()).isFalse();

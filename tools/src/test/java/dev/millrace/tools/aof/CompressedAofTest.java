@@ -27,7 +27,7 @@ class CompressedAofTest {
 
   @Test
   @Tag("long")
-  void theToolsReadItAndNameACorruptFrame() throws Exception {
+  void toolsShouldReadACompressedSegmentAndReportACorruptFrame() throws Exception {
     Path file = data.resolve("appendonlydir").resolve(FIRST);
     write(file);
 

@@ -13,7 +13,7 @@ class KeyTextTest {
   private static final String ALPHABET = "\\\\\\xx0fnt\"\n\t \0\u00ff'";
 
   @Test
-  void shouldReadEveryNameAsHistoryAndRestorePrintIt() {
+  void shouldParseKeyNamesPrintedByHistoryAndRestore() {
     SplittableRandom random = new SplittableRandom(5);
     for (int round = 0; round < 5000; round++) {
       StringBuilder text = new StringBuilder();
@@ -41,7 +41,7 @@ class KeyTextTest {
   }
 
   @Test
-  void shouldTakeANewNameWithBackslashesButNoHexEscapeLiterally() {
+  void shouldTreatBackslashesLiterallyWhenThereIsNoHexEscape() {
     assertThat(KeyText.parse("App\\tmp")).asString(StandardCharsets.UTF_8).isEqualTo("App\\tmp");
   }
 }

@@ -40,7 +40,7 @@ class MomentTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"2026-01-31T18:31:00.250+01:00", "2026-01-31 18:31:00,25", "@1769880660.250000"})
-  void shouldTakeAFractionAsItIs(String typed) {
+  void shouldNotRoundFractionalSeconds(String typed) {
     assertThat(Moment.lastMillisOf(typed, NOW)).isEqualTo(SECOND + 250);
   }
 
@@ -55,7 +55,7 @@ class MomentTest {
         "2026-10-25 02:30",
         "2026-03-29 02:30"
       })
-  void shouldRefuseWhatIsNotExactlyOneTime(String typed) {
+  void shouldRejectInvalidOrAmbiguousTimes(String typed) {
     assertThatThrownBy(() -> Moment.lastMillisOf(typed, NOW)).isInstanceOf(DateTimeException.class);
   }
 }

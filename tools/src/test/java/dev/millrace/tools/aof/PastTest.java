@@ -58,7 +58,7 @@ class PastTest {
   }
 
   @Test
-  void shouldListWhatHappenedToAKeyAndNothingElse() {
+  void historyShouldListOnlyTheWritesToTheKey() {
     client.set("user:7", "Ada");
     client.set("other", "user:7");
     client.sadd("names", "user:7");
@@ -80,7 +80,7 @@ class PastTest {
   }
 
   @Test
-  void shouldBringADeletedKeyBackAsItWasAndTouchNothingElse() {
+  void shouldRestoreDeletedKeysWithoutChangingOtherKeys() {
     byte[] odd = "user:\u00ff\n".getBytes(StandardCharsets.ISO_8859_1);
     client.hset("user:7", Map.of("name", "Ada", "born", "1815"));
     client.set("user:8", "Grace", SetParams.setParams().ex(1000));
@@ -113,7 +113,7 @@ class PastTest {
   }
 
   @Test
-  void shouldMakeADataDirectoryOfAnyMoment() throws Exception {
+  void shouldRestoreADataDirectoryAtAGivenOffset() throws Exception {
     for (int i = 0; i < 300; i++) {
       client.set("key:" + i, "v".repeat(10_000));
     }
@@ -134,16 +134,16 @@ class PastTest {
   }
 
   @Test
-  void shouldSayWhatIsWrongAndLeaveNothingBehind() throws Exception {
+  void shouldReportInvalidArgumentsAndLeaveNoFiles() throws Exception {
     client.set("a", "1");
     client.waitAOF(1, 0, 5000);
     Path full = Files.createFile(other.resolve("file"));
-    assertComplaint("is not empty", "restore", data, other);
-    assertComplaint("either NEW or --into", "restore", data);
-    assertComplaint("--keys requires --into", "restore", data, other, "--keys", "a*");
-    assertComplaint("not yesterday", "restore", data, full, "--to", "yesterday");
+    assertError("is not empty", "restore", data, other);
+    assertError("either NEW or --into", "restore", data);
+    assertError("--keys requires --into", "restore", data, other, "--keys", "a*");
+    assertError("not yesterday", "restore", data, full, "--to", "yesterday");
     Files.delete(full);
-    assertComplaint("the AOF ends at", "restore", data, other, "--to", "999999");
+    assertError("the AOF ends at", "restore", data, other, "--to", "999999");
     assertThat(other.toFile().list()).doesNotContain("appendonlydir");
   }
 
@@ -159,12 +159,12 @@ class PastTest {
         StandardOpenOption.APPEND);
 
     String named = "the command 'SET' with arguments";
-    assertComplaint(named, "restore", old, other.resolve("new"));
-    assertComplaint(named, "restore", old, "--into", "127.0.0.1:" + server.port());
+    assertError(named, "restore", old, other.resolve("new"));
+    assertError(named, "restore", old, "--into", "127.0.0.1:" + server.port());
     assertThat(other.resolve("new")).doesNotExist();
   }
 
-  private static void assertComplaint(String wanted, Object... arguments) {
+  private static void assertError(String wanted, Object... arguments) {
     CommandLineRun run = CommandLineRun.of(arguments);
     assertThat(run.status()).isNotZero();
     assertThat(run.err()).contains(wanted);

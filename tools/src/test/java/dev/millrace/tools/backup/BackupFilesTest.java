@@ -105,7 +105,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldNameTheSegmentThatOnlyTheManifestOfACopyKnows() throws IOException {
+  void shouldReportASegmentThatIsInTheManifestButMissingFromTheCopy() throws IOException {
     write("SET a 1");
     Path copy = Files.createDirectories(root.resolve("copy").resolve("appendonlydir"));
     for (Path file : files(backup)) {
@@ -129,7 +129,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldRestoreOnlyTimesThatAreKnown() throws IOException {
+  void shouldRestoreOnlyToTimesCoveredByTimeMarks() throws IOException {
     write("SET a 1");
     mark(900);
     write("PING");
@@ -162,7 +162,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldChooseKeysExactlyOrSayWhatIsAmbiguous() throws IOException {
+  void shouldSelectKeysExactlyAndRejectAmbiguousSelections() throws IOException {
     write(
         "SET cart[7] 1",
         "SET cart7 1",
@@ -189,7 +189,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldTakeBinaryNamesAsTheyArePrinted() throws IOException {
+  void shouldAcceptBinaryKeyNamesInTheirEscapedForm() throws IOException {
     write(
         "SET id:\u00ff\0* 1",
         "SET id:\u00ff\0x 1",
@@ -209,7 +209,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldShowInAKeysHistoryWhatASlotMigrationDid() throws IOException {
+  void historyShouldLabelWritesMadeBySlotMigration() throws IOException {
     byte[] label =
         RequestWriter.encode(
             StandardCharsets.ISO_8859_1, List.of("PING", "millrace:migration out"));
@@ -245,7 +245,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldRestoreACopyTakenInAnyOrderOrSayWhatItLacks() throws IOException {
+  void shouldRestoreFilesCopiedInAnyOrderOrReportMissingData() throws IOException {
     List<Long> ends = new ArrayList<>(List.of(START));
     Map<Path, byte[]> finished = new HashMap<>();
     int restored = 0;

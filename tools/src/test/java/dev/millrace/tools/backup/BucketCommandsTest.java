@@ -108,7 +108,7 @@ class BucketCommandsTest {
   }
 
   @Test
-  void shouldRestoreNothingWithoutAnErrorOnlyIfThePrefixIsKnownToBeEmpty() throws Exception {
+  void ifExistsShouldIgnoreAnEmptyPrefixButNotAStoreError() throws Exception {
     Path data = root.resolve("data");
     assertThat(run("restore", BUCKET, data).err()).contains("contains no backup");
     assertThat(succeed("restore", BUCKET, data, "--if-exists")).contains("nothing was restored");
@@ -123,7 +123,7 @@ class BucketCommandsTest {
 
   @Test
   @Tag("long")
-  void shouldSayBeforeDownloadingThatTheMasterCannotContinueAReplica() throws Exception {
+  void shouldFailBeforeDownloadingIfAPartialResyncIsImpossible() throws Exception {
     int port = ServerProcess.freePort();
     ProcessBuilder redis =
         new ProcessBuilder(

@@ -145,7 +145,7 @@ class BucketEndToEndTest {
   }
 
   @Test
-  void aStandbyShouldOutlastAnOutageAndReplaceAFrozenWriterWhichThenExits() throws Exception {
+  void aStandbyShouldSurviveAnOutageAndFenceAFrozenWriter() throws Exception {
     LiveServer master = server("master");
     Writer first = writer(master);
     awaitStored();

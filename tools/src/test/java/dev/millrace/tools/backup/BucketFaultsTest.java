@@ -52,7 +52,7 @@ class BucketFaultsTest {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("manySeeds")
-  void shouldDoSoWithManySeeds(long seed) throws IOException {
+  void shouldRestoreEveryListedSecondWithManySeeds(long seed) throws IOException {
     run(seed);
   }
 

@@ -112,7 +112,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldBeginAnIntactBranchWhenAnObjectIsLost() throws IOException {
+  void shouldStartANewBranchWhenAnObjectIsLost() throws IOException {
     MemoryStore store = running();
     store.delete(dataObjects(store).get(1));
     try (SteppedBackup next = new SteppedBackup(master, store, root, 2)) {
@@ -126,7 +126,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldFetchOnlyTheNearestBaseAndTheStreamUpToTheTimeForOneKey() throws IOException {
+  void aKeyRestoreShouldFetchOnlyTheNearestBaseAndTheNeededStream() throws IOException {
     long wanted = 0;
     try (SteppedBackup backup = new SteppedBackup(master, bucket, root, 1)) {
       for (int base = 0; base < 3; base++) {
@@ -164,7 +164,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldResumeADownloadAndVerifyWhatItFinds() throws IOException {
+  void shouldResumeADownloadAndVerifyExistingParts() throws IOException {
     byte[] dataset = new byte[20 << 20];
     random.nextBytes(dataset);
     // A restore reads the base as far as its first SELECTDB.
@@ -222,7 +222,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldCopyADirectoryWithAllItsTimesWhereverTheCopyIsInterrupted() throws IOException {
+  void anInterruptedCopyShouldResumeAndKeepAllRestorePoints() throws IOException {
     Path directory = directoryBackup();
     NavigableSet<Long> covered =
         new BackupReader(new DirectoryLocation(directory)).restoreListed(master);
@@ -257,7 +257,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldRefuseAStoreThatIgnoresConditionsUnlessThereIsASingleWriter() throws IOException {
+  void shouldRequireSingleWriterForAStoreWithoutConditionalWrites() throws IOException {
     Path directory = directoryBackup();
     bucket.ignoringConditions();
 
@@ -293,7 +293,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldSayHowToBeginAgainWithoutACatalog() throws IOException {
+  void shouldExplainHowToRecoverFromAMissingCatalog() throws IOException {
     MemoryStore store = running();
     store.delete("catalog");
     assertThatThrownBy(() -> restoreEnd(store))

@@ -106,7 +106,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldLetARestoreFinishWhoseObjectsArePrunedMeanwhile() throws IOException {
+  void aRunningRestoreShouldSurviveConcurrentPruning() throws IOException {
     long early = master.second() - 2;
     try (BackupReader running = BackupReader.of(bucket, work)) {
       running.status();
@@ -122,7 +122,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldStopAStalledWriterThatWasReplacedAndPrunedAway() throws IOException {
+  void shouldFenceAReplacedWriterEvenAfterItsObjectsWerePruned() throws IOException {
     try (SteppedBackup second = new SteppedBackup(master, bucket, work, 2)) {
       follow(second, 3);
       second.takeBase();
@@ -143,7 +143,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldNoticeWithinAMinuteThatItWasReplacedAlthoughItsTailsSucceed() throws IOException {
+  void shouldDetectATakeoverWithinAMinuteEvenIfUploadsSucceed() throws IOException {
     new SteppedBackup(master, bucket, work, 2).close();
     assertThatThrownBy(() -> follow(backup, 60)).hasMessageContaining("has taken over");
   }
@@ -166,7 +166,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldLoseNothingThatItHasReceivedWhileTheStoreIsUnreachable() throws IOException {
+  void shouldLoseNoReceivedDataDuringAStoreOutage() throws IOException {
     long stored = backup.receive().committed();
     client.before(UNREACHABLE);
     for (int second = 0; second < 30; second++) {
@@ -211,7 +211,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldShowAGapWhenTheMasterHasMovedOnMeanwhile() throws IOException {
+  void shouldReportAGapIfTheMasterPrunedItsStreamDuringTheOutage() throws IOException {
     fillSpool();
     backup.disconnect();
     for (int second = 0; second < 10; second++) {
@@ -265,7 +265,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldReportFailedDeletesAndGoOn() throws IOException {
+  void shouldReportFailedDeletesAndContinue() throws IOException {
     client.before((call, name) -> {
       if (call == Call.DELETE) {
         throw MemoryStore.unavailable(name);
@@ -283,7 +283,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldNeverTakeABackupWithoutItsCatalogForOrphans() throws IOException {
+  void shouldNotDeleteObjectsAsOrphansWhenTheCatalogIsMissing() throws IOException {
     bucket.delete("catalog");
     assertThatThrownBy(() -> follow(backup, 60)).hasMessageContaining("catalog was deleted");
     List<String> left = names("");

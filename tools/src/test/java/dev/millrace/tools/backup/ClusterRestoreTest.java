@@ -154,7 +154,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void statusShouldCountTheTimesBeforeANewShardAndAfterALostOneAsGaps() throws IOException {
+  void statusShouldReportGapsForAddedAndLostShards() throws IOException {
     source.seconds = 10;
     backUp();
     ShardList.write(
@@ -172,7 +172,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldLeaveCopiesAndMarksOutOfRestoredDirectories() throws IOException {
+  void shouldExcludeImportCopiesAndMarkerKeysFromRestoredDirectories() throws IOException {
     beginImport();
     source.at(11, "DEL|{t}a");
     target.at(11, "SET|own|1");
@@ -197,7 +197,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldFindAMarkInABaseAndIgnoreCopiesOfASlotThatItsOwnerHasEmptied() throws IOException {
+  void shouldIgnoreCopiesMarkedInABaseEvenIfTheOwnersSlotIsEmpty() throws IOException {
     int last = SLOT + 1;
     target.baseKeys =
         "\0"
@@ -213,7 +213,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldIgnoreWhatAnImportCopiesAfterAFlushHasDeletedItsMarks() throws IOException {
+  void shouldIgnoreImportedKeysAfterFlushallDeletedTheMarkers() throws IOException {
     beginImport();
     source.at(11, "DEL|{t}a");
     target.at(11, "FLUSHALL", "MULTI", "PING|millrace:migration in", "SET|{t}a|old", "EXEC");
@@ -223,7 +223,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldIgnoreASourceThatHasNotLearnedOfTheHandoffAndRefuseOneThatKeptWriting()
+  void shouldIgnoreAStaleSourceButFailIfItWroteAfterTheHandoff()
       throws IOException {
     beginImport();
     target.at(12, TAKES_OVER);
@@ -237,7 +237,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldRefuseAHandoffThatTheClocksPutBeforeTheLastCopiedWrite() throws IOException {
+  void shouldFailIfClockSkewPutsTheHandoffBeforeTheLastCopiedWrite() throws IOException {
     beginImport();
     source.at(11, "SET|{t}a|new", MARKS);
     source.at(12, "UNLINK|{t}a|{t}b", DISCARDS);
@@ -250,7 +250,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldRefuseTheEndOfABackupWhoseShardsEndOnBothSidesOfAMove() throws IOException {
+  void shouldFailIfOneShardBackupEndsBeforeAMigrationAndOneAfter() throws IOException {
     beginImport();
     target.seconds = 5;
     source.at(20, MARKS, "UNLINK|{t}a|{t}b", DISCARDS);
@@ -261,7 +261,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldNameANewShardWhoseBackupBeginsAfterTheTime() throws IOException {
+  void shouldReportAShardWhoseBackupStartsAfterTheRestoreTime() throws IOException {
     backUp();
     ShardList.write(
         root.resolve("backup"), List.of(new ShardList.Shard(target.name, 1, 0, Set.of("id"))));
@@ -278,7 +278,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldTakeAKeyThatMigrateHasOnBothShardsFromTheSource() throws IOException {
+  void shouldPreferTheSourceWhenMigrateLeftAKeyOnBothShards() throws IOException {
     source.at(1, "SET|{t}a|1", "SET|{t}b|1");
     target.at(10, arrives("{t}a"));
     source.at(10, leaves("{t}a"));
@@ -295,7 +295,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldRefuseATimeAtWhichTheClocksPutAMigratedKeyOnNeitherShard() throws IOException {
+  void shouldFailIfClockSkewPutsAMigratedKeyOnNeitherShard() throws IOException {
     source.at(1, "SET|{t}a|1");
     source.at(10, leaves("{t}a"));
     target.at(11, arrives("{t}a"));
@@ -318,7 +318,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldRefuseToLeaveOutTheKeysOfALostShardUnlessThatWasAskedFor() throws IOException {
+  void shouldOmitALostShardOnlyOnExplicitRequest() throws IOException {
     loseSourceAt(10);
 
     assertThat(restore(5, "--dry-run").out()).contains("elsewhere");
@@ -341,7 +341,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldLeaveOutAShardThatLeftWithoutKeys() throws IOException {
+  void shouldSkipAShardThatWasEmptyWhenItLeftTheCluster() throws IOException {
     source.at(5, "DEL|elsewhere");
     loseSourceAt(10);
 

@@ -35,7 +35,7 @@ class MasterClockTest {
   }
 
   @Test
-  void writesJustBeforeAFailoverShouldKeepTheirSecond() throws IOException {
+  void writesJustBeforeAFailoverShouldKeepTheirTimestamp() throws IOException {
     TimeMark received = new TimeMark(200, 31_570, RECEIPT);
     TimeMark own = new TimeMark(200, 32_400, MASTER);
     assertThat(keptOf(received, own)).containsExactly(received, own);

@@ -54,7 +54,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void shouldRestoreWhatTheMasterHeldBeforeItRestartedFromAnOlderCopy(
+  void shouldUseTheOldBranchForTimesBeforeARestartFromAnOlderCopy(
       boolean inBucket, boolean fullSync) throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
@@ -79,7 +79,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void shouldPreferAPromotedMasterFromItsFirstWrite(boolean inBucket) throws IOException {
+  void shouldUseTheNewBranchStartingAtThePromotedMastersFirstWrite(boolean inBucket) throws IOException {
     try (SteppedBackup backup = diverged(inBucket, false);
         BranchWriter writer = backup.target.append(master.id())) {
       master.tick(1);

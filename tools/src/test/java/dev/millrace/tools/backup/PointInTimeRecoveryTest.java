@@ -43,7 +43,7 @@ class PointInTimeRecoveryTest {
   private Map<String, String> model = new HashMap<>();
 
   @Test
-  void shouldRestoreRandomSecondsAsTheModelHasThem() throws Exception {
+  void restoresToRandomSecondsShouldMatchTheModel() throws Exception {
     Path backup = root.resolve("backup");
     Path data = Files.createDirectory(root.resolve("node"));
     LiveServer master = new LiveServer(data);

@@ -245,7 +245,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void shouldMarkWhatMovesAddAndRemoveAndNothingThatClientsWrite() throws Exception {
+  void shouldLabelMigrationWritesButNotClientWrites() throws Exception {
     LiveServer replica = stalledReplicaOf(second);
     send(first, "SET", "{b}1", "base");
     Object id = send(second, "CLUSTER", "MIGRATION", "IMPORT", slot("b"), slot("b"));
@@ -296,7 +296,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void aMovedReplicaShouldShowNoChangesUntilItHasThoseOfItsNewShard() throws Exception {
+  void aMovedReplicaShouldReplyTryagainUntilSyncedWithItsNewShard() throws Exception {
     LiveServer replica = replicaOf(second);
     send(second, "RPUSH", "{a}", "old");
     send(first, "SET", "{b}", "new");
@@ -313,7 +313,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void shouldMarkTheCopiesInASnapshot() throws Exception {
+  void shouldLabelImportedKeysInASnapshot() throws Exception {
     stalledReplicaOf(second);
     send(first, "SET", "{b}", "copied");
     send(second, "RPUSH", "{a}", "own");
@@ -351,7 +351,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void shouldKeepTheExamplesCopyExactThroughMovesAFailoverAndAShardThatLeaves() throws Exception {
+  void theExampleConsumerShouldSurviveMigrationsFailoverAndShardRemoval() throws Exception {
     LiveServer replica = replicaOf(second);
     LiveServer copy = start();
     Process consumer = consumer(copy);
@@ -394,7 +394,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void shouldRestoreTheModelAtMomentsOfBothKindsOfMove() throws Exception {
+  void shouldRestoreToTimesDuringAtomicAndKeyByKeyMigrations() throws Exception {
     LiveServer replica = stalledReplicaOf(second);
     Path backup = root.resolve("backup");
     Map<Long, Map<String, String>> moments = new TreeMap<>();

@@ -33,7 +33,7 @@ class LeaseTest {
   }
 
   @Test
-  void shouldWaitWhileItIsRenewedAndStopTheHolderAfterItHasExpired() throws IOException {
+  void shouldAcquireOnlyAnExpiredLeaseAndFenceTheOldHolder() throws IOException {
     Lease first = holder(Duration.ZERO);
     assertThat(second.tryAcquire()).isEqualTo(Outcome.HELD);
     now = now.plusSeconds(40);
@@ -63,7 +63,7 @@ class LeaseTest {
   }
 
   @Test
-  void shouldKeepItWhenTheReplyToARenewalIsLost() throws IOException {
+  void shouldKeepTheLeaseWhenARenewalReplyIsLost() throws IOException {
     Lease first = holder(Duration.ZERO);
     store.after((_, name) -> {
       throw MemoryStore.unavailable(name);

@@ -40,7 +40,7 @@ class CombinationsTest {
   @ParameterizedTest
   @MethodSource("plans")
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void shouldKeepEveryPromiseOfTheManual(
+  void documentedGuaranteesShouldHold(
       Plan plan, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
     Story story = new Story();
     try (Site site = new Site(plan, jvm, root);

@@ -22,7 +22,7 @@ class ModelTest {
   }
 
   @Test
-  void shouldRequireWhatWasAcknowledgedAndAllowWhatWasSent() {
+  void shouldRequireAcknowledgedWritesAndAllowUnacknowledgedWrites() {
     write(1, 1000, 1100);
     write(2, 2000, Model.NEVER);
     assertThat(possibleAt(500)).containsExactly("");
@@ -32,7 +32,7 @@ class ModelTest {
   }
 
   @Test
-  void shouldExcuseALossOnlyAfterTheFailureAndOnlyForItsNode() {
+  void shouldAllowLostWritesOnlyAfterTheFailureAndOnlyOnTheFailedNode() {
     write(1, 1000, 1100);
     write(Model.DELETE, 2000, 2100);
     write(2, 3000, 3100);

@@ -20,7 +20,7 @@ class CompareCommandTest {
 
   @Test
   @Timeout(120)
-  void shouldShowThemEqualAndThenNameTheFirstKeyThatDiffers() throws Exception {
+  void shouldReportEqualityOrTheFirstDifferingKey() throws Exception {
     try (LiveServer master = new LiveServer(Files.createDirectory(directory.resolve("master")));
         LiveServer replica = new LiveServer(Files.createDirectory(directory.resolve("replica")))) {
       for (int i = 0; i < 300; i++) {
@@ -60,7 +60,7 @@ class CompareCommandTest {
   /** Disabling the MILLRACE command makes a server behave like a stock server. */
   @Test
   @Timeout(120)
-  void shouldCompareWithAStockServerByWhatThatHas() throws Exception {
+  void shouldFallBackToDebugDigestForAStockServer() throws Exception {
     String[] stock = {"--rename-command", "MILLRACE", "", "--enable-debug-command", "yes"};
     try (LiveServer ours = new LiveServer(Files.createDirectory(directory.resolve("ours")));
         LiveServer one = new LiveServer(Files.createDirectory(directory.resolve("one")), stock);
@@ -87,7 +87,7 @@ class CompareCommandTest {
   }
 
   @Test
-  void shouldSayWhatIsWrongWithAnAddress() {
+  void shouldRejectAMalformedAddress() {
     CommandLineRun run = CommandLineRun.of("compare", "nowhere", "127.0.0.1:1");
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err()).contains("'nowhere' is not HOST:PORT");

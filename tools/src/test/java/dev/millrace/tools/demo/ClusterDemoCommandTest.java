@@ -45,7 +45,7 @@ class ClusterDemoCommandTest {
   }
 
   @Test
-  void shouldSayWhatItCannotDo() {
+  void shouldRejectAnOutOfRangeSlotCount() {
     CommandLineRun run = CommandLineRun.of("cluster-demo", "--slots", 6000);
     assertThat(run.status()).isEqualTo(2);
     assertThat(run.err()).contains("--slots must be between 1 and 5461");

@@ -29,7 +29,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void aStockReplicaShouldCatchUpFromTheLogWithoutAFullSync(@TempDir Path parent) {
+  void aStockReplicaShouldCatchUpFromTheAofWithoutAFullSync(@TempDir Path parent) {
     CommandLineRun run =
         CommandLineRun.of(
             "demo",
@@ -63,7 +63,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void millraceItselfShouldBeTheReplicaWhereThereIsNoRedis(
+  void shouldUseAMillraceReplicaWhenRedisIsNotInstalled(
       @TempDir Path parent, @TempDir Path empty) {
     StringWriter said = new StringWriter();
     DemoCommand demo = new DemoCommand(new PrintWriter(said, true), false, List.of(empty));
@@ -86,7 +86,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void shouldShowHowFewBytesACompressedLinkSends(@TempDir Path parent) {
+  void shouldReportTheBytesSentOverACompressedLink(@TempDir Path parent) {
     String small =
         "demo --compress --dataset-mb 3 --missed-mb 6 --segment-mb 1 --calm-seconds 1 --dir ";
     CommandLineRun run = CommandLineRun.of((Object[]) (small + parent).split(" ", -1));
@@ -118,7 +118,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void shouldRefuseWhatItCannotRun(@TempDir Path parent) {
+  void shouldRejectInvalidOptionsAndInsufficientSpace(@TempDir Path parent) {
     CommandLineRun run = CommandLineRun.of("demo", "--redis-server", "/bin/true", "--dir", parent);
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err()).contains("/bin/true is not a redis-server");

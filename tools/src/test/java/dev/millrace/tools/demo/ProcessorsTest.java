@@ -8,20 +8,20 @@ import org.junit.jupiter.api.Test;
 
 class ProcessorsTest {
   @Test
-  void shouldReadListsAsLinuxWritesThem() {
+  void shouldParseLinuxCpuLists() {
     assertThat(Processors.numbers("0")).containsExactly(0);
     assertThat(Processors.numbers("0-2,5,7-8")).containsExactly(0, 1, 2, 5, 7, 8);
   }
 
   @Test
-  void shouldGiveTheReplicaTheLastOneAndTheOthersTheRest() {
+  void shouldAssignTheLastCoreToTheReplicaAndTheRestToTheMaster() {
     Processors four = new Processors(List.of(0, 1, 4, 6));
     assertThat(four.ofReplica()).endsWith("6");
     assertThat(four.ofMaster()).endsWith("0,1,4");
   }
 
   @Test
-  void shouldNotDealOutASingleOne() {
+  void shouldNotPinProcessesWithOnlyOneCore() {
     Processors one = new Processors(List.of(3));
     assertThat(one.areDealtOut()).isFalse();
     assertThat(one.ofReplica()).isEmpty();
@@ -29,7 +29,7 @@ class ProcessorsTest {
   }
 
   @Test
-  void shouldLetThisProcessUseAllAgainAfterwards() throws IOException, InterruptedException {
+  void shouldRestoreTheCpuAffinityOnRelease() throws IOException, InterruptedException {
     Processors before = Processors.ofThisProcess();
     before.confineThisProcess();
     assertThat(Processors.ofThisProcess().all().size())

@@ -41,7 +41,7 @@ class BucketAddressTest {
         "s3://backups/a?secret=hidden",
         "s3://backups/a/../b"
       })
-  void anotherUrlShouldBeRefusedWithoutQuotingIt(String text) {
+  void shouldRejectAnInvalidUrlWithoutEchoingIt(String text) {
     assertThatIOException()
         .isThrownBy(() -> BucketAddress.parse(text))
         .withMessageContaining("s3://BUCKET/PREFIX")
@@ -50,7 +50,7 @@ class BucketAddressTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"s3://backups/a?b", "s3://backups/a#b", "s3://backups#b"})
-  void aQueryOrFragmentShouldBeRefusedByName(String text) {
+  void shouldRejectAQueryOrFragmentWithASpecificMessage(String text) {
     assertThatIOException()
         .isThrownBy(() -> BucketAddress.parse(text))
         .withMessageEndingWith("cannot contain ? or #");

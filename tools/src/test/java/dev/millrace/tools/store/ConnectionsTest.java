@@ -170,7 +170,7 @@ class ConnectionsTest {
   }
 
   @Test
-  void aStoreThatIsDownShouldBeNamed() throws IOException {
+  void shouldReportTheEndpointOfAnUnreachableStore() throws IOException {
     FakeS3 stopped = new FakeS3(new MemoryStore());
     stopped.close();
 

@@ -46,7 +46,7 @@ class CredentialsTest {
   }
 
   @Test
-  void optionsShouldOverrideVariablesAndVariablesProfiles() throws IOException {
+  void precedenceShouldBeOptionsThenEnvironmentThenProfiles() throws IOException {
     write(".aws/credentials", keys("default", "first") + keys("prod", "second"));
     write(".aws/config", "[profile prod]\nregion = eu-west-1\n");
     assertThat(signature()).contains("=first/", "/us-east-1/");
@@ -150,7 +150,7 @@ class CredentialsTest {
   }
 
   @Test
-  void aWrongConfigurationShouldBeNamed() throws IOException {
+  void shouldReportInvalidCredentialConfiguration() throws IOException {
     write(
         ".aws/config",
         "[profile a]\nrole_arn = r\nsource_profile = b\n[profile b]\nrole_arn = r\nsource_profile = a\n");

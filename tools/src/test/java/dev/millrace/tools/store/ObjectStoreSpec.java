@@ -59,7 +59,7 @@ abstract class ObjectStoreSpec {
   }
 
   @Test
-  void aMissingObjectShouldBeNamedAndDeletingItShouldSucceed() throws StoreException {
+  void aMissingObjectShouldFailGetButNotDelete() throws StoreException {
     store().put("a", bytes("1"), Condition.NONE);
     store().delete("a");
     store().delete("a");
@@ -126,7 +126,7 @@ abstract class ObjectStoreSpec {
   }
 
   @Test
-  void theProbeShouldAcceptItAndLeaveNothing() throws StoreException {
+  void theConditionProbeShouldPassAndLeaveNoObjects() throws StoreException {
     ConditionProbe.require(store());
 
     assertThat(store().list("")).isEmpty();

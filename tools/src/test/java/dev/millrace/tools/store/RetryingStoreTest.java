@@ -42,7 +42,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void retriesShouldEnd() {
+  void retriesShouldStopAtTheDeadline() {
     memory.before(failing(Integer.MAX_VALUE));
 
     failure(UNAVAILABLE, () -> new RetryingStore(memory, Duration.ofMillis(10)).list(""));
@@ -81,7 +81,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void aConflictShouldBeFoundWhereTheStoreClosesTheConnectionInstead() throws StoreException {
+  void shouldDetectAConflictEvenIfTheStoreOnlyDropsTheConnection() throws StoreException {
     memory.put("a", bytes("other"), Condition.NONE);
     memory.before((call, name) -> {
       if (call == MemoryStore.Call.PUT) {
@@ -125,7 +125,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void theProbeShouldRefuseAStoreThatHonorsOnlyTheFirstCondition() {
+  void theProbeShouldRejectAStoreThatIgnoresIfMatch() {
     memory.after((call, _) -> {
       if (call == MemoryStore.Call.GET) {
         memory.ignoringConditions();

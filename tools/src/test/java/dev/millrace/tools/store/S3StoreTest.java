@@ -108,7 +108,7 @@ class S3StoreTest extends ObjectStoreSpec {
   }
 
   @Test
-  void aWrongRegionShouldNameTheRightOne() {
+  void aWrongRegionErrorShouldSuggestTheCorrectRegion() {
     s3.script(_ ->
         new Reply(
             301,
@@ -131,7 +131,7 @@ class S3StoreTest extends ObjectStoreSpec {
 
   @ParameterizedTest
   @ValueSource(ints = {200, 404})
-  void aWebServerShouldNotPassForAnEmptyBucket(int status) {
+  void shouldNotMistakeAWebServerForAnEmptyBucket(int status) {
     s3.script(_ -> new Reply(status, Map.of(), "<html><body>Welcome</body></html>"));
 
     assertThat(failure(PERMANENT, () -> store.get("a"))).contains("Check --endpoint");
@@ -184,14 +184,14 @@ class S3StoreTest extends ObjectStoreSpec {
   }
 
   @Test
-  void aStoreThatRepliesThatItIsBusyShouldBeRetriedFromTheFirstRequestOn() throws StoreException {
+  void shouldRetrySlowDownRepliesEvenOnTheFirstRequest() throws StoreException {
     long busyUntil = System.nanoTime() + Duration.ofSeconds(7).toNanos();
     s3.script(_ -> System.nanoTime() < busyUntil ? Reply.error(503, "SlowDown", "") : null);
     assertThat(store.list("")).isEmpty();
   }
 
   @Test
-  void theProbeShouldFindThatAStoreTakesETagsOnlyWithoutQuotes() throws StoreException {
+  void theProbeShouldDetectAStoreThatRequiresUnquotedETags() throws StoreException {
     s3.takeBareETagsOnly();
     ConditionProbe.require(store);
 

@@ -79,7 +79,7 @@ class SeaweedFsTest extends ObjectStoreSpec {
   }
 
   @Test
-  void anUploadThatIsNeverReadAndADownloadThatTricklesShouldEndAtTheDeadline() throws IOException {
+  void stalledUploadsAndSlowDownloadsShouldTimeOut() throws IOException {
     store.put("a", new byte[100_000], Condition.NONE);
     try (ObjectStore hasty = open("--s3-timeout", "1")) {
       long start = System.nanoTime();
@@ -118,7 +118,7 @@ class SeaweedFsTest extends ObjectStoreSpec {
   }
 
   @Test
-  void eachMistakeShouldBeNamed() throws IOException {
+  void shouldReportCredentialPermissionAndBucketErrors() throws IOException {
     assertThat(refusal(address, "unknown-id", FakeS3.SECRET))
         .contains("does not know the access key");
     assertThat(refusal(address, FakeS3.KEY_ID, "wrong")).contains("the secret key from");

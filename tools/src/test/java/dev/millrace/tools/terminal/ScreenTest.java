@@ -14,7 +14,7 @@ class ScreenTest {
   }
 
   @Test
-  void shouldPrintALineEveryFifthOfTheWayWhereThereIsNoTerminal() {
+  void shouldPrintProgressEveryTwentyPercentWithoutATerminal() {
     Screen screen = screen(false);
     for (int i = 1; i <= 1000; i++) {
       screen.progress(i, 1000, "at " + i);
@@ -29,7 +29,7 @@ class ScreenTest {
   }
 
   @Test
-  void shouldDrawTheBarAgainInItsPlaceOnATerminal() {
+  void shouldRedrawTheProgressBarInPlaceOnATerminal() {
     Screen screen = screen(true);
     screen.progress(1, 2, "a longer text");
     screen.progress(1001, 2000, "not a percent further");

@@ -24,7 +24,7 @@ class BloomCommandsTest {
   }
 
   @Test
-  void shouldForgetNothingAndErrNoMoreOftenThanAskedFor() {
+  void shouldHaveNoFalseNegativesAndMeetTheFalsePositiveRate() {
     assertThat(runner.wire("BF.RESERVE", "f", "0.01", "500")).isEqualTo("+OK\r\n");
     for (int i = 0; i < 20_000; i++) {
       runner.wire("BF.ADD", "f", "in:" + i);
@@ -42,7 +42,7 @@ class BloomCommandsTest {
   }
 
   @Test
-  void shouldAnswerAsRedisBloomDoes() {
+  void shouldReplyAsRedisBloomDoes() {
     assertThat(runner.wire("BF.ADD", "f", "a")).isEqualTo(":1\r\n");
     assertThat(runner.wire("BF.ADD", "f", "a")).isEqualTo(":0\r\n");
     assertThat(runner.wire("BF.MADD", "f", "a", "b")).isEqualTo("*2\r\n:0\r\n:1\r\n");
@@ -84,7 +84,7 @@ class BloomCommandsTest {
   }
 
   @Test
-  void shouldSayWhenAFilterThatDoesNotScaleIsFull() {
+  void shouldReturnAnErrorWhenANonScalingFilterIsFull() {
     runner.wire("BF.RESERVE", "f", "0.0001", "3", "NONSCALING");
     assertThat(runner.wire("BF.MADD", "f", "a", "b", "c", "d", "e"))
         .isEqualTo("*4\r\n:1\r\n:1\r\n:1\r\n-ERR non scaling filter is full\r\n");
@@ -93,7 +93,7 @@ class BloomCommandsTest {
   }
 
   @Test
-  void shouldCarryAFilterInPiecesAndInADump() {
+  void shouldRoundTripAFilterThroughScandumpDumpAndCopy() {
     fill("f", 5_000);
     // In chunks, with BF.SCANDUMP and BF.LOADCHUNK.
     String iterator = "0";
@@ -120,7 +120,7 @@ class BloomCommandsTest {
   }
 
   @Test
-  void shouldRefusePiecesThatDoNotFit() {
+  void loadchunkShouldRejectInvalidChunks() {
     fill("f", 300);
     String header = runner.wire("BF.SCANDUMP", "f", "0");
     byte[] sound = bulk(header.substring(header.indexOf('$')));
@@ -149,7 +149,7 @@ class BloomCommandsTest {
   }
 
   @Test
-  void shouldMakeTheSameFilterWhereTheStreamIsApplied() {
+  void shouldBuildAnIdenticalFilterOnAReplica() {
     try (CommandRunner replica = new CommandRunner(2, new BloomPart())) {
       replica.keyspace().expiryMode(ExpiryMode.IGNORE);
       runner.wire("BF.INSERT", "f", "CAPACITY", "7", "ERROR", "0.2", "ITEMS", "a", "b", "a");

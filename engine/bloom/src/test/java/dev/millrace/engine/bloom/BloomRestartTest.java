@@ -25,7 +25,7 @@ class BloomRestartTest {
   }
 
   @Test
-  void shouldCountInTheDigestOfTheDataset() {
+  void shouldIncludeFiltersInTheDatasetDigest() {
     try (InProcessServer server = InProcessServer.start(directory)) {
       RespClient client = server.client();
       client.call("BF.ADD", "f", "x");
@@ -37,7 +37,7 @@ class BloomRestartTest {
   }
 
   @Test
-  void shouldComeBackFromTheLogAndFromABase() {
+  void shouldRecoverAFilterFromTheAofAndFromABase() {
     String digest;
     try (InProcessServer server = InProcessServer.start(directory)) {
       RespClient client = server.client();

@@ -14,7 +14,7 @@ class BloomTypeTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldBeSavedAsAtTheCutWhileItIsWrittenAndMoved(long seed, @TempDir Path directory)
+  void shouldSnapshotConsistentlyDuringWritesAndCompaction(long seed, @TempDir Path directory)
       throws Exception {
     try (ModuleTypeModel model = new ModuleTypeModel(seed, BloomPart::new, BloomTypeTest::write)) {
       for (int round = 0; round < 3; round++) {

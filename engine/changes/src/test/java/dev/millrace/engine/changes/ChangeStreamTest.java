@@ -28,14 +28,14 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class ChangeStreamTest {
   private static final String KEY = "changes";
-  private static final String[] SHOWN = {"--change-stream-key", KEY, "--appendfsync", "always"};
+  private static final String[] SERVER_ARGUMENTS = {"--change-stream-key", KEY, "--appendfsync", "always"};
 
   private InProcessServer server;
   private RespClient client;
 
   @BeforeEach
   void start() {
-    server = InProcessServer.start(SHOWN);
+    server = InProcessServer.start(SERVER_ARGUMENTS);
     client = server.client();
   }
 
@@ -49,7 +49,7 @@ class ChangeStreamTest {
     return Long.parseLong(info.replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1"));
   }
 
-  private void awaitShown() {
+  private void awaitVisible() {
     long end = offset();
     await().until(() -> client.text("INFO", "changes").contains("change_stream_offset:" + end));
   }
@@ -60,7 +60,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldGiveAChangeWithItsOffsetAsItsId() {
+  void shouldUseTheReplicationOffsetAsTheEntryId() {
     client.text("SET", "first", "1");
     long offset = offset();
     client.text("SET", "greeting", "hello");
@@ -85,7 +85,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldShowWhatWasDoneAndNothingElse() {
+  void shouldContainOnlyTheEffectsOfWrites() {
     client.text("SET", "gone", "x", "PX", 1);
     await().until(() -> client.text("EXISTS", "gone").equals("0"));
     client.text("SELECT", 2);
@@ -94,7 +94,7 @@ class ChangeStreamTest {
     client.text("EVAL", "return redis.call('incrby', KEYS[1], 4)", 1, "a");
     client.text("EXEC");
     client.text("PUBLISH", "channel", "message");
-    awaitShown();
+    awaitVisible();
 
     List<String> shown = new ArrayList<>();
     for (List<Object> change : changes("XRANGE", KEY, "-", "+")) {
@@ -112,7 +112,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldWaitForChangesAsLongAsItWasTold() {
+  void shouldBlockUntilAChangeATimeoutOrClientUnblock() {
     RespClient reader = server.connect();
     reader.send("XREAD", "BLOCK", 0, "STREAMS", KEY, "$");
     await().until(() -> client.text("INFO", "clients").contains("blocked_clients:1"));
@@ -144,7 +144,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldRefuseWhatALogCannotDo() {
+  void shouldRejectUnsupportedCommandsOnTheChangeStream() {
     assertThat(client.wire("XADD", KEY, "*", "a", "b")).startsWith("-ERR 'changes'");
     assertThat(client.wire("XLEN", KEY)).startsWith("-ERR 'changes'");
     assertThat(client.wire("XREAD", "STREAMS", KEY, "other", 0, 0)).startsWith("-ERR 'changes'");
@@ -155,7 +155,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldShowOnAReplicaWhatItsMasterDidWhereverTheLogBegins() {
+  void aReplicaShouldReportTheCorrectDatabaseInASegmentWithoutSelect() {
     try (RealRedis master = RealRedis.start()) {
       master.client().text("SELECT", 5);
       master.client().text("SET", "a", 1);
@@ -172,7 +172,7 @@ class ChangeStreamTest {
       server.stop();
       server.restart("--replicaof", "127.0.0.1 " + master.port());
       client = server.client();
-      awaitShown();
+      awaitVisible();
       assertThat(client.text("XREVRANGE", KEY, "+", "-", "COUNT", 1))
           .contains("db, 5, command, SET, key, c");
       assertThat(client.wire("XGROUP", "CREATE", KEY, "g", 0)).startsWith("-READONLY");
@@ -180,18 +180,18 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldTellAReaderOfWhatItHasMissed() {
+  void shouldReturnAnErrorWhenUnreadChangesWerePruned() {
     client.text("SET", "a", 1);
     long id = offset();
     client.text("SET", "a", 2);
-    awaitShown();
+    awaitVisible();
     client.text("CONFIG", "SET", "aof-retention-size", 0);
     client.text("BGREWRITEAOF");
     await()
         .until(() ->
             client.wire("XREAD", "STREAMS", KEY, id - 1).startsWith("-ERR the AOF starts at"));
     client.text("SET", "a", 3);
-    awaitShown();
+    awaitVisible();
     assertThat(client.text("XREAD", "STREAMS", KEY, 0)).contains("arg1, a, arg2, 3");
   }
 
@@ -201,14 +201,14 @@ class ChangeStreamTest {
    */
   @Test
   @Tag("long")
-  void shouldAnswerWhateverIsAskedAsAStreamOfRedisDoes() {
+  void shouldMatchARedisStreamForRandomCommands() {
     long seed = Long.getLong("millrace.seed", System.nanoTime());
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 300; i++) {
       client.text("SELECT", random.nextInt(3));
       client.text("SET", "key:" + random.nextInt(20), "x".repeat(random.nextInt(200)));
     }
-    awaitShown();
+    awaitVisible();
     List<List<Object>> all = changes("XRANGE", KEY, "-", "+");
     try (RealRedis redis = RealRedis.start()) {
       List<String> ids = new ArrayList<>();
@@ -281,20 +281,20 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldGiveAGroupEachChangeOnceWhenTheServerIsStopped() {
+  void shouldDeliverToAGroupExactlyOnceAcrossCleanRestarts() {
     Runnable nextLife =
         () -> {
           server.stop();
           server.restart();
           client = server.client();
         };
-    assertThat(readThroughThreeLives(nextLife)).doesNotHaveDuplicates().hasSize(150);
+    assertThat(readAcrossThreeRestarts(nextLife)).doesNotHaveDuplicates().hasSize(150);
   }
 
   @Test
   @Tag("long")
-  void shouldGiveAGroupEveryChangeWhenTheServerIsKilled() {
-    try (LiveServer mortal = LiveServer.start(SHOWN)) {
+  void shouldDeliverToAGroupAtLeastOnceAcrossCrashes() {
+    try (LiveServer mortal = LiveServer.start(SERVER_ARGUMENTS)) {
       client = mortal.client();
       Runnable nextLife =
           () -> {
@@ -303,18 +303,18 @@ class ChangeStreamTest {
             client = mortal.client();
           };
       // Entries acknowledged in the last second may be redelivered.
-      assertThat(readThroughThreeLives(nextLife)).hasSizeGreaterThanOrEqualTo(150);
+      assertThat(readAcrossThreeRestarts(nextLife)).hasSizeGreaterThanOrEqualTo(150);
     }
   }
 
-  private List<String> readThroughThreeLives(Runnable nextLife) {
+  private List<String> readAcrossThreeRestarts(Runnable nextLife) {
     client.text("XGROUP", "CREATE", KEY, "g", 0);
     List<String> read = new ArrayList<>();
     for (int life = 0; life < 3; life++) {
       for (int i = 0; i < 50; i++) {
         client.text("SET", "key", life * 50 + i);
       }
-      awaitShown();
+      awaitVisible();
       for (List<Object> change : readGroup(40)) {
         read.add(RespClient.render(((List<?>) change.get(1)).getLast()));
         client.text("XACK", KEY, "g", change.get(0));

@@ -40,7 +40,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldNameWhereToResumeAfterADivergence() {
+  void shouldReportTheResumeIdAfterADivergence() {
     replica.follow(master);
     diverge();
     List<Change> read = master.read("0", 10);
@@ -86,7 +86,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldGiveACaughtUpGroupToAReplicaThatAttachesLater() {
+  void shouldReplicateACaughtUpGroupToANewReplica() {
     master.text("XGROUP", "CREATE", KEY, "g", "$");
     master.text("SET", "old", 1);
     master.text("XACK", KEY, "g", master.readGroup(">", 1).getFirst().id());
@@ -129,7 +129,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldNotTakeGroupsFromAClient() {
+  void shouldIgnoreGroupStateInAClientsPing() {
     String state = StreamState.MARKER + "2 x EMPTY\n";
 
     assertThat(master.text("PING", state)).isEqualTo(state);

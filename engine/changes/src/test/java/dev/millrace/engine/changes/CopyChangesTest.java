@@ -56,7 +56,7 @@ class CopyChangesTest {
   }
 
   @Test
-  void shouldHaveEachChangeOnceThoughBothSidesAreKilled() throws Exception {
+  void shouldCopyEachChangeExactlyOnceDespiteCrashesOnBothSides() throws Exception {
     try (LiveServer server =
         LiveServer.start("--change-stream-key", "changes", "--appendfsync", "always")) {
       Process follower = follower(server);

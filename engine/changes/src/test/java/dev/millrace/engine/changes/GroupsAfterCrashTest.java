@@ -43,7 +43,7 @@ class GroupsAfterCrashTest {
 
   @Test
   @Tag("long")
-  void aGroupShouldKeepItsChangesBeyondTheRetentionSizeThroughASlowStart() {
+  void retentionShouldNotDeleteAGroupsUnreadChangesDuringASlowStartup() {
     try (Node node = new Node()) {
       node.text("XGROUP", "CREATE", KEY, "g", 0);
       for (int i = 0; i < 20; i++) {

@@ -36,17 +36,17 @@ class GroupsJournalTest {
   }
 
   @Test
-  void shouldHoldWhatFollowedTheLastSave() throws IOException {
+  void shouldContainOnlyRecordsSinceTheLastSave() throws IOException {
     assertThat(read(SAVED)).containsExactly(List.of("state"), List.of("XACK", "", "1-1"));
   }
 
   @Test
-  void shouldBeIgnoredBesideAnotherSavedFile() throws IOException {
+  void shouldIgnoreAJournalThatBelongsToADifferentSave() throws IOException {
     assertThat(read(Words.bytes("newer"))).isEmpty();
   }
 
   @Test
-  void shouldEndBeforeARecordThatIsTornOrZeroed() throws IOException {
+  void shouldStopAtATornOrZeroedRecord() throws IOException {
     byte[] whole = Files.readAllBytes(path);
     int first = 3 * Integer.BYTES + "state".length();
     for (int length = first; length < whole.length; length++) {

@@ -94,7 +94,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldRefuseTheEndOfAnotherRdbFilesSnapshotAndAMistypedTag() {
+  void shouldRejectAnIdFromADifferentRdbOrWithAWrongTag() {
     node.text("SET", "a", 1);
     node.text("SAVE");
     String end = restartFromRdbFile().getLast().id();
@@ -122,7 +122,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldGiveNoSnapshotWhileTheAofHoldsEveryChange() {
+  void shouldSkipTheSnapshotWhenTheAofHasTheFullHistory() {
     node.text("XGROUP", "CREATE", KEY, "g", 0);
     for (int i = 0; i < 3; i++) {
       node.text("INCR", "n");
@@ -271,7 +271,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldResumeAfterACrashInTheFirstMomentOfANewServer() {
+  void shouldResumeAfterACrashRightAfterTheFirstStartup() {
     try (LiveServer server =
         LiveServer.start("--change-stream-key", KEY, "--appendfsync", "always")) {
       server.client().text("SET", "who", "Ada");

@@ -6,29 +6,29 @@ import org.junit.jupiter.api.Test;
 
 class WritersFirstTest {
   private static final long SECOND = 1_000_000_000L;
-  private static final long KEPT = 1 << 30;
+  private static final long RETENTION_BYTES = 1 << 30;
 
   private double load = 1;
   private final WritersFirst writersFirst = new WritersFirst(() -> load, 2, 0);
 
   /** Returns the pause after 1 ms of reading, one second after the previous load sample. */
   private long pause(int second, long offset, long behind) {
-    return writersFirst.pauseNanos(1_000_000, second * SECOND, offset, behind, KEPT);
+    return writersFirst.pauseNanos(1_000_000, second * SECOND, offset, behind, RETENTION_BYTES);
   }
 
   @Test
-  void shouldLeaveTheProcessorsToWritersWhoNeedThemAll() {
+  void shouldThrottleReadersWhenWritersSaturateTheCpu() {
     assertThat(pause(1, 100 << 20, 10 << 20)).isEqualTo(64_000_000);
   }
 
   @Test
-  void shouldNotPauseWhileThereIsRoomForBoth() {
+  void shouldNotThrottleWhileThereIsSpareCpu() {
     load = 0.7;
     assertThat(pause(1, 100 << 20, 10 << 20)).isZero();
   }
 
   @Test
-  void shouldKeepPausingWhileOnlyThePausesLowerTheLoad() {
+  void shouldApplyHysteresisToTheLoadThreshold() {
     assertThat(pause(1, 100 << 20, 10 << 20)).isPositive();
     load = 0.75;
     assertThat(pause(2, 200 << 20, 10 << 20)).isPositive();
@@ -39,12 +39,12 @@ class WritersFirstTest {
   }
 
   @Test
-  void shouldNotPauseForOthersThanWriters() {
+  void shouldNotThrottleWhenTheLoadIsNotFromWrites() {
     assertThat(pause(1, 1000, 10 << 20)).isZero();
   }
 
   @Test
-  void shouldNotPauseWhenTheLogCouldBeGoneBefore() {
-    assertThat(pause(1, 100 << 20, KEPT / 2)).isZero();
+  void shouldNotThrottleAReaderThatLagsByHalfTheRetentionLimit() {
+    assertThat(pause(1, 100 << 20, RETENTION_BYTES / 2)).isZero();
   }
 }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class HostNameTest {
   @Test
-  void shouldBeToldFromTheStartAndAsSoonAsItChanges() {
+  void shouldAnnounceTheHostNameAtStartupAndAfterConfigSet() {
     String busPort = Integer.toString(ServerProcess.freePort());
     try (ProcessPeer node =
         LiveServer.startLean(

@@ -22,19 +22,19 @@ class MasterGuardTest {
   }
 
   @Test
-  void shouldFindAMasterThatHasRestartedEmpty() {
+  void shouldDetectAMasterThatRestartedEmpty() {
     assertThat(compare(other, 0, 0)).isEqualTo(Finding.EMPTIED);
   }
 
   @Test
-  void shouldFindAMasterWithOlderDataHoweverManyKeysItHas() {
+  void shouldDetectAMasterWithOlderDataRegardlessOfKeyCount() {
     assertThat(compare(ours, 10, 1)).isEqualTo(Finding.BEHIND);
     assertThat(compare(restarted, 900, 100)).isEqualTo(Finding.BEHIND);
     assertThat(compare(restarted, 999, 500)).isEqualTo(Finding.BEHIND);
   }
 
   @Test
-  void shouldFindAMasterThatHasWrittenMoreSinceItsRestartThanItLost() {
+  void shouldDetectDivergenceWhenARestartedMasterPassesTheReplicasOffset() {
     assertThat(compare(restarted, 1_000, 1)).isEqualTo(Finding.DIVERGED);
     assertThat(compare(restarted, 5_000, 1)).isEqualTo(Finding.DIVERGED);
   }

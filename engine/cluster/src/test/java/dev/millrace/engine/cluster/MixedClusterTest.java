@@ -103,7 +103,7 @@ class MixedClusterTest {
   }
 
   @Test
-  void clientsShouldGoOnWhicheverMasterIsKilled() {
+  void clientsShouldKeepWritingAfterEachMasterIsKilled() {
     write("jedis", this::writeByJedis);
     write("lettuce", this::writeByLettuce);
     write("redisson", this::writeByRedisson);

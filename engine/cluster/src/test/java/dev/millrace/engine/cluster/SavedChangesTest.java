@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class SavedChangesTest {
   @Test
-  void aTransactionShouldWaitForTheFileAndReportItsFailure() throws IOException {
+  void execShouldWaitForNodesConfAndReportASaveFailure() throws IOException {
     try (LiveServer server =
         LiveServer.startLean(
             "--cluster-enabled",

@@ -34,14 +34,14 @@ final class Incrementer implements Runnable {
 
   @Override
   public void run() {
-    String session = asked("MILLRACE", "SESSION");
+    String session = callWithRetry("MILLRACE", "SESSION");
     for (int i = 1; i <= increments; i++) {
-      String _ = asked("MILLRACE", "ONCE", session, i, "INCR", "n");
+      String _ = callWithRetry("MILLRACE", "ONCE", session, i, "INCR", "n");
     }
     disconnect();
   }
 
-  private String asked(Object... command) {
+  private String callWithRetry(Object... command) {
     while (true) {
       try {
         RespClient to = client;

@@ -40,7 +40,7 @@ class LiveGroupTest {
 
   @Test
   @Tag("long")
-  void shouldBeAsOneServerWhateverFails() throws Exception {
+  void shouldStayLinearizableUnderLeaderFailures() throws Exception {
     long seed = Long.getLong("consensus.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     try (LiveGroup group = new LiveGroup(3)) {
@@ -60,7 +60,7 @@ class LiveGroupTest {
         for (Thread thread : threads) {
           thread.join();
         }
-        requireOneServer(clients, failure, group);
+        assertLinearizable(clients, failure, group);
         forget(group);
       }
     }
@@ -111,7 +111,7 @@ class LiveGroupTest {
     }
   }
 
-  private static void requireOneServer(List<Questioner> clients, String failure, LiveGroup group) {
+  private static void assertLinearizable(List<Questioner> clients, String failure, LiveGroup group) {
     Map<String, List<Operation>> all = new HashMap<>();
     clients.forEach(client ->
         client
@@ -136,7 +136,7 @@ class LiveGroupTest {
    * a failover.
    */
   @Test
-  void shouldBeFollowedByAStockReplicaFromOneLeaderToTheNext() throws Exception {
+  void aStockReplicaShouldPartiallyResyncWithTheNextLeader() throws Exception {
     try (LiveGroup group = new LiveGroup(2);
         RealRedis stock = RealRedis.start("--repl-diskless-sync-delay", "0")) {
       int leader = group.awaitLeader(1);
@@ -163,7 +163,7 @@ class LiveGroupTest {
 
   @Test
   @Tag("long")
-  void shouldCountOnceWhatIsAskedForAgainAndAgain() throws Exception {
+  void shouldApplyRetriedIncrementsExactlyOnce() throws Exception {
     try (LiveGroup group = new LiveGroup(2)) {
       int _ = group.awaitLeader(1);
       List<Incrementer> clients = new ArrayList<>();

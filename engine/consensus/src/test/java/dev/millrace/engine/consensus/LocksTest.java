@@ -37,7 +37,7 @@ class LocksTest {
 
   /** Uses ordinary Sentinel clients, which treat the voter as a Sentinel. */
   @Test
-  void shouldHoldThroughAFailover() throws Exception {
+  void locksShouldSurviveAFailover() throws Exception {
     try (LiveGroup group = new LiveGroup(2)) {
       int leader = group.awaitLeader(1);
       RedissonClient one = redisson(group);

@@ -49,7 +49,7 @@ final class Questioner implements Runnable {
   @Override
   public void run() {
     while (!stopped) {
-      ask();
+      runOperation();
       try {
         Thread.sleep(random.nextInt(PAUSE_MILLIS));
       } catch (InterruptedException e) {
@@ -59,7 +59,7 @@ final class Questioner implements Runnable {
     disconnect();
   }
 
-  private void ask() {
+  private void runOperation() {
     String key = "k" + random.nextInt(KEYS);
     written++;
     String value = random.nextInt(5) < 2 ? number + "-" + written : null;
@@ -77,13 +77,13 @@ final class Questioner implements Runnable {
       Object answer = value == null ? to.call("GET", key) : to.call("SET", key, value);
       if (answer instanceof RespError error) {
         mayBeDone = error.text().startsWith("UNCOMMITTED");
-        goElsewhere();
+        switchNode();
       } else {
         returned = System.nanoTime();
         read = value == null && answer != null ? RespClient.render(answer) : null;
       }
     } catch (IOException | UncheckedIOException e) {
-      goElsewhere();
+      switchNode();
     }
     if (returned != Long.MAX_VALUE || (mayBeDone && value != null)) {
       told.computeIfAbsent(key, _ -> new ArrayList<>())
@@ -91,7 +91,7 @@ final class Questioner implements Runnable {
     }
   }
 
-  private void goElsewhere() {
+  private void switchNode() {
     disconnect();
     target = random.nextInt(group.size());
   }

@@ -62,7 +62,7 @@ class ShardsTest {
   }
 
   @Test
-  void shouldHaveItsSlotsFollowTheLeaderThatVotersName() throws IOException, InterruptedException {
+  void slotsShouldMoveToTheElectedLeader() throws IOException, InterruptedException {
     int port = ServerProcess.freePort();
     try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
       for (int shard = 0; shard < 3; shard++) {
@@ -113,7 +113,7 @@ class ShardsTest {
 
   @Test
   @Tag("long")
-  void aNewFollowerShouldJoinTheClusterByItselfBeforeItIsElectableAndNoFollowerShouldBeEmptied()
+  void aFollowerShouldAutoJoinTheClusterBeforeItIsInSyncAndRejectClusterReset()
       throws Exception {
     int port = ServerProcess.freePort();
     try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {

@@ -55,7 +55,7 @@ class UncommittedWritesTest {
   }
 
   @Test
-  void shouldCommitOverCompressedLinksAndSendOtherReplicasOnlyWhatIsCommitted() throws Exception {
+  void shouldSendOnlyCommittedWritesToExternalReplicasOverCompressedLinks() throws Exception {
     try (LiveGroup group =
             new LiveGroup(3, "--repl-compression", "zstd", "--consensus-timeout", "9000");
         LiveServer other = LiveServer.start("--repl-compression", "zstd")) {

@@ -12,7 +12,7 @@ class VoterTrustTest {
   private static final VoterIdentity THEIRS = new VoterIdentity("theirs", "g2", NAMES);
 
   @Test
-  void shouldBelieveASingleVoterOnlyIfItKnowsTheNodesGroup() {
+  void shouldTrustASingleVoterOnlyIfTheGroupIdMatches() {
     VoterTrust trust = new VoterTrust(NAMES, () -> "g1");
     assertThat(trust.isProven(OURS)).isTrue();
     assertThat(trust.isProven(THEIRS)).isFalse();
@@ -20,7 +20,7 @@ class VoterTrustTest {
   }
 
   @Test
-  void shouldLetANewNodeBelieveOnlyTheMajority() {
+  void aNewNodeShouldTrustOnlyAMajorityOfVoters() {
     VoterTrust trust = new VoterTrust(NAMES, () -> "");
     List<VoterIdentity> replies = List.of(THEIRS, OURS, OURS);
     assertThat(trust.isProven(new VoterIdentity("theirs", "", NAMES))).isFalse();
@@ -29,7 +29,7 @@ class VoterTrustTest {
   }
 
   @Test
-  void shouldTellVotersWithoutIdsApartByTheirLists() {
+  void shouldDistinguishVotersWithoutIdsByTheirVoterLists() {
     VoterTrust trust = new VoterTrust(NAMES, () -> "");
     VoterIdentity ours = new VoterIdentity("", "g1", NAMES);
     VoterIdentity theirs = new VoterIdentity("", "g2", Set.of("c:1", "d:1", "e:1"));
@@ -38,7 +38,7 @@ class VoterTrustTest {
   }
 
   @Test
-  void shouldBelieveVotersThatHaveAllLostTheirDisksButNoStrangerAtTheOnlyAddress() {
+  void shouldTrustWipedVotersButNotAForeignVoterAtTheSameAddress() {
     VoterTrust trust = new VoterTrust(Set.of("alias:1"), () -> "g1");
     assertThat(trust.isProven(new VoterIdentity("ours", "g1", Set.of("a:1")))).isTrue();
     VoterIdentity refounded = new VoterIdentity("new", "", Set.of("a:1"));
@@ -48,7 +48,7 @@ class VoterTrustTest {
   }
 
   @Test
-  void shouldLetANodeNameVotersThatAreYetToBeAdded() {
+  void shouldAllowConfiguredVotersThatHaveNotJoinedYet() {
     VoterTrust trust = new VoterTrust(NAMES, () -> "");
     VoterIdentity only = new VoterIdentity("ours", "", Set.of("a:1"));
     VoterIdentity waiting = new VoterIdentity("", "", Set.of());
@@ -58,7 +58,7 @@ class VoterTrustTest {
   }
 
   @Test
-  void shouldReadTheLineThatAVoterWrites() {
+  void shouldRoundTripTheVoterIdentity() {
     for (VoterIdentity each : List.of(OURS, new VoterIdentity("", "", Set.of()))) {
       assertThat(VoterIdentity.of(each.line())).isEqualTo(each);
     }

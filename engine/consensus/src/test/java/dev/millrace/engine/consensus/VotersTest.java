@@ -67,7 +67,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldNotAddAVoterThatHasVotedElsewhere() throws Exception {
+  void shouldNotAddAVoterWithExistingRaftState() throws Exception {
     try (VoterProcess ours = alone();
         VoterProcess stranger = alone()) {
       soon(() -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));
@@ -109,7 +109,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldCatchUpFromASnapshotAfterLosingADiskAndNameNoLeaderWithoutAQuorum() throws Exception {
+  void shouldReportNoLeaderWithoutAQuorumAndRecoverAWipedVoterFromASnapshot() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     try (VoterProcess a = new VoterProcess(ports.get(0), all);
@@ -149,7 +149,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldNotObeyTheRaftLeaderOfAnotherDeploymentAndKeepItsIdOnANewDisk() throws Exception {
+  void shouldRejectAForeignRaftLeaderAndKeepTheDeploymentIdAfterDiskLoss() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     String shared = VoterProcess.address(ports.get(2));
@@ -201,7 +201,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldAgreeWithoutOneOfThemAndTakeAnotherInItsPlace() throws Exception {
+  void shouldTolerateOneFailedVoterAndSupportReplacingAVoter() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     List<VoterProcess> voters = new ArrayList<>();

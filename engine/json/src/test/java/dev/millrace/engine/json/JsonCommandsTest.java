@@ -15,7 +15,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldCreateOnlyTheRootOrTheLastNameOfAPath() {
+  void shouldCreateOnlyTheRootOrTheLastPathSegment() {
     json.play(
         """
         SET k $.a 1 -> -ERR new objects must be created at the root
@@ -41,7 +41,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldReplyWithOneValueToALegacyPathAndWithAllToAJsonPath() {
+  void shouldReturnOneMatchForALegacyPathAndAllMatchesForAJsonPath() {
     json.play(
         """
         SET k $ {"a":"foo","n":{"a":[1,2.5,true]},"o":{"a":{"x":null}}} -> +OK
@@ -164,7 +164,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldNameAByteOrderMark() {
+  void shouldMentionAByteOrderMarkInTheError() {
     assertThat(json.run("JSON.SET", "k", "$", "\ufeff{}"))
         .isEqualTo("-ERR expected value, found a byte order mark at line 1 column 1");
   }

@@ -36,7 +36,7 @@ class JsonLimitsTest {
 
   @Test
   @Tag("long")
-  void l6_shouldRefuseAQueryWhoseWorkExplodes() {
+  void l6_shouldRejectAQueryWithExponentialCost() {
     json.run("JSON.SET", "k", "$", "{\"n\":" + nested(60) + "}");
     assertThat(json.run("JSON.GET", "k", "$.n" + "..*".repeat(12) + ".none"))
         .contains("too expensive");

@@ -19,7 +19,7 @@ class JsonModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldAgreeWithTheModelAndSoShouldItsReplicationStream(long seed) {
+  void masterAndReplicaShouldMatchTheModel(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     ModelJson model = new ModelJson(random);
     try (JsonRunner master = new JsonRunner();
@@ -48,13 +48,13 @@ class JsonModelTest {
   @Test
   void shouldAgreeWithTheModelWithMoreSeeds() {
     for (long seed = 3; seed < 60; seed++) {
-      shouldAgreeWithTheModelAndSoShouldItsReplicationStream(seed);
+      masterAndReplicaShouldMatchTheModel(seed);
     }
   }
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldBeSavedAsAtTheCutWhileItIsWrittenAndMoved(long seed, @TempDir Path directory)
+  void shouldSnapshotConsistentlyDuringWritesAndCompaction(long seed, @TempDir Path directory)
       throws Exception {
     try (ModuleTypeModel model = new ModuleTypeModel(seed, JsonPart::new, JsonModelTest::write)) {
       for (int round = 0; round < 2; round++) {
@@ -64,7 +64,7 @@ class JsonModelTest {
   }
 
   @Test
-  void shouldBeSavedAsAtTheCutWhileItIsSmallEnoughToLiveInItsEntry(@TempDir Path directory)
+  void shouldSnapshotSmallInlineDocumentsConsistently(@TempDir Path directory)
       throws Exception {
     try (ModuleTypeModel model = new ModuleTypeModel(1, JsonPart::new, JsonModelTest::smallWrite)) {
       for (int round = 0; round < 10; round++) {

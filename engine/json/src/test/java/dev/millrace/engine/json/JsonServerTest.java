@@ -47,7 +47,7 @@ class JsonServerTest {
   }
 
   @Test
-  void clientsShouldFindTheModuleItsCategoryAndItsEvents() {
+  void shouldExposeTheModuleItsAclCategoryAndKeyspaceEvents() {
     try (InProcessServer server =
             InProcessServer.start("--redis-version", "8.8", "--notify-keyspace-events", "Ed");
         RespClient subscriber = RespClient.connect(server.port())) {

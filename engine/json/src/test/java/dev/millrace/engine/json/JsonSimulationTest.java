@@ -34,13 +34,13 @@ class JsonSimulationTest {
           List.of("ERR new objects", "ERR could not perform", "ERR array index out of range"));
 
   @Test
-  void serversKeepTheirPromisesForDocuments() {
+  void invariantsShouldHoldWithJsonDocuments() {
     LongStream.range(0, DEFAULT_SEEDS).forEach(DOCUMENTS::simulate);
   }
 
   @Test
   @Tag("long")
-  void serversKeepTheirPromisesForMoreSeeds() {
+  void invariantsShouldHoldForMoreSeeds() {
     LongStream.range(DEFAULT_SEEDS, 60).forEach(DOCUMENTS::simulate);
   }
 }

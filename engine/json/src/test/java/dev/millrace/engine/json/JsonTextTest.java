@@ -56,7 +56,7 @@ class JsonTextTest {
   }
 
   @Test
-  void shouldKeepEveryDoubleAndGiveItOneSpelling() {
+  void shouldRoundTripEveryDoubleInOneCanonicalForm() {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < 1000; i++) {
       double value =
@@ -112,7 +112,7 @@ class JsonTextTest {
   }
 
   @Test
-  void shouldAnswerEveryMutationOfADocumentAPathOrCborWithAValueOrAnError() {
+  void shouldSurviveFuzzedDocumentsPathsAndCbor() {
     SplittableRandom random = new SplittableRandom(2);
     String document =
         "{\"a\":[1,-2.5e3,\"\\u00e9é\\n\",true,null,{\"a\":{}}],\"b\":\"0123456789\"}";

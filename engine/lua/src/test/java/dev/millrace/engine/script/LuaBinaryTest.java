@@ -18,12 +18,12 @@ class LuaBinaryTest {
   @TempDir Path folder;
 
   @Test
-  void shouldLoadItFromMemoryWithoutAnyFolder() throws IOException {
+  void shouldLoadTheLibraryFromMemoryWithoutADirectory() throws IOException {
     assertThat(LuaBinary.load(List.of()).find("lua_newstate")).isPresent();
   }
 
   @Test
-  void shouldPassOverAFolderThatCannotTakeItAndLeaveNothingBehind() throws IOException {
+  void shouldSkipAnUnusableDirectoryAndDeleteTheExtractedFile() throws IOException {
     List<Path> folders = List.of(folder.resolve("missing"), folder);
     assertThat(LuaBinary.loadFromFolder(LuaBinary.read(), folders, List.of()).find("lua_newstate"))
         .isPresent();
@@ -31,7 +31,7 @@ class LuaBinaryTest {
   }
 
   @Test
-  void shouldSayOfEachPlaceWhyItWillNotDo() throws IOException {
+  void shouldReportWhyEachLocationFailed() throws IOException {
     Path file = Files.createFile(folder.resolve("file"));
     byte[] foreign = LuaBinary.read();
     foreign[MACHINE] ^= 1;

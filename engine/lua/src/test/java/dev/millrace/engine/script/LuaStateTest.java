@@ -52,7 +52,7 @@ class LuaStateTest {
   }
 
   @Test
-  void shouldCollectNothingWhileSourceIsParsed() {
+  void shouldNotRunTheGcWhileParsing() {
     try (LuaState state = newState()) {
       StringBuilder source = new StringBuilder("local t = {}");
       for (int i = 0; i < 20_000; i++) {
@@ -69,7 +69,7 @@ class LuaStateTest {
   }
 
   @Test
-  void shouldLeaveOnlyTheFunctionOrTheMessageOfWhatItCompiles() {
+  void loadShouldPushOnlyTheFunctionOrTheErrorMessage() {
     try (LuaState state = newState()) {
       assertThat(load(state, "return 1")).isTrue();
       assertThat(LuaApi.top(state.main())).isEqualTo(LuaState.BASE + 1);
@@ -81,7 +81,7 @@ class LuaStateTest {
   }
 
   @Test
-  void shouldRefuseDelimitersThatNobodyWrites() {
+  void shouldRejectOverlongStringDelimiters() {
     try (LuaState state = newState()) {
       String longest = "=".repeat(LuaState.DELIMITER_MAX);
       String string = "return [%s[text]%s]";
@@ -92,7 +92,7 @@ class LuaStateTest {
   }
 
   @Test
-  void shouldLeaveRoomBehindEachStack() {
+  void shouldAllocateASafetyMarginAfterEachStack() {
     try (LuaState state = newState()) {
       run(state, "kept = {}");
       long before = state.usedBytes();

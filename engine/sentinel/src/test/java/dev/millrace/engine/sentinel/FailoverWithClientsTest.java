@@ -106,7 +106,7 @@ class FailoverWithClientsTest {
   }
 
   @Test
-  void clientsShouldGoOnAndKeepWhatAReplicaHasConfirmed() throws Exception {
+  void clientsShouldResumeAfterAFailoverWithoutLosingReplicatedWrites() throws Exception {
     write("jedis", this::writeByJedis);
     write("lettuce", this::writeByLettuce);
     write("redis-py", this::writeByPython);

@@ -25,15 +25,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @Tag("server")
 class SentinelServerTest {
-  private static final List<String> NOBODY = List.of("monitor m 127.0.0.1 1 2");
+  private static final List<String> UNREACHABLE_MASTER = List.of("monitor m 127.0.0.1 1 2");
 
   private static SentinelProcess ours;
   private static SentinelProcess stock;
 
   @BeforeAll
   static void start() {
-    ours = SentinelProcess.ours(NOBODY, "redis-version 7.0\n");
-    stock = SentinelProcess.stock(NOBODY);
+    ours = SentinelProcess.ours(UNREACHABLE_MASTER, "redis-version 7.0\n");
+    stock = SentinelProcess.stock(UNREACHABLE_MASTER);
   }
 
   @AfterAll
@@ -65,12 +65,12 @@ class SentinelServerTest {
         "SENTINEL GET-MASTER-ADDR-BY-NAME nobody",
         "ACL WHOAMI"
       })
-  void itShouldAnswerAsAStockOne(String command) {
+  void shouldReplyLikeAStockSentinel(String command) {
     assertThat(answer(ours, command)).isEqualTo(answer(stock, command));
   }
 
   @Test
-  void itShouldHaveTheCommandsOfAStockOneAndValkeysNamesForThem() {
+  void shouldHaveTheStockSentinelCommandsAndValkeyAliases() {
     TreeSet<String> expected = words(answer(stock, "COMMAND LIST"));
     List.of("get-primary-addr-by-name", "is-primary-down-by-addr", "primaries", "primary")
         .forEach(name -> expected.add("sentinel|" + name));
@@ -82,7 +82,7 @@ class SentinelServerTest {
   }
 
   @Test
-  void itShouldNameTheLineThatItCannotTake(@TempDir Path directory) throws IOException {
+  void shouldReportAnInvalidConfigurationLine(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("sentinel.conf");
     Files.writeString(file, "# mine\nsentinel down-after-milliseconds nobody 5000\n");
 
@@ -97,7 +97,7 @@ class SentinelServerTest {
   }
 
   @Test
-  void itShouldAskForTheFileThatItNeeds(@TempDir Path directory) {
+  void shouldRefuseToStartWithoutAConfigFile(@TempDir Path directory) {
     Program refused = run(directory, "--sentinel", "--port", "0");
 
     assertThat(refused.status()).isEqualTo(1);

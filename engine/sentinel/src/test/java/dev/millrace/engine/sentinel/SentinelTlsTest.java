@@ -24,7 +24,7 @@ class SentinelTlsTest {
   @TempDir private Path directory;
 
   @Test
-  void oursAndAStockOneShouldFindServerAndEachOther() throws Exception {
+  void millraceAndStockSentinelsShouldReachTheMasterAndEachOther() throws Exception {
     Certificates certificates = new Certificates(directory);
     int serverPort = ServerProcess.freePort();
     List<String> directives = List.of("monitor main 127.0.0.1 " + serverPort + " 2");

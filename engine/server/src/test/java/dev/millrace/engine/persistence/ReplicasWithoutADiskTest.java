@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class ReplicasWithoutADiskTest {
   // No user can create a file here, not even root.
-  private static final Path NO_PLACE = Path.of("/proc");
+  private static final Path UNWRITABLE_DIRECTORY = Path.of("/proc");
 
   @TempDir Path directory;
 
@@ -42,15 +42,15 @@ class ReplicasWithoutADiskTest {
   }
 
   @Test
-  void shouldBeServedWhereNoFileCanBeWritten() {
-    try (InProcessServer server = cache(NO_PLACE)) {
+  void shouldServeReplicasFromAnUnwritableDirectory() {
+    try (InProcessServer server = cache(UNWRITABLE_DIRECTORY)) {
       expectServed(server, "one");
       expectServed(server, "two");
     }
   }
 
   @Test
-  void shouldBeServedWhenTheDiskFailsUnderTheirLog() throws IOException {
+  void shouldServeReplicasAfterTheReplicaOnlyAofIsDeleted() throws IOException {
     try (InProcessServer server = cache(directory)) {
       expectServed(server, "one");
       await()

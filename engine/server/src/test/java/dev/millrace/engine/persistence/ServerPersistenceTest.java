@@ -40,7 +40,7 @@ class ServerPersistenceTest {
   private final DatasetFixture fixture = new DatasetFixture();
   private final Client client = fixture.dataset.call.client();
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> results = new ArrayList<>();
   private long nowMillis = 1_000_000;
   private StorageParts parts;
   private Path file;
@@ -115,10 +115,10 @@ class ServerPersistenceTest {
   @Test
   void aFailedSaveInTheForegroundShouldNotStopWrites() {
     file = directory.resolve("missing").resolve("dump.rdb");
-    persistence.saveInForeground(saved -> told.add("saved: " + saved));
+    persistence.saveInForeground(saved -> results.add("saved: " + saved));
     finish();
 
-    assertThat(told).containsExactly("saved: false");
+    assertThat(results).containsExactly("saved: false");
     assertThat(saveRequests.forbidWrites()).isFalse();
   }
 
@@ -127,7 +127,7 @@ class ServerPersistenceTest {
   }
 
   private Answer save(boolean mayWait, String name) {
-    return persistence.save(mayWait, saved -> told.add(name + (saved ? " saved" : " not saved")));
+    return persistence.save(mayWait, saved -> results.add(name + (saved ? " saved" : " not saved")));
   }
 
   /** Completes the running snapshot. The next snapshot can start in the next round. */
@@ -157,18 +157,18 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void shouldNotSaveADatasetThatHoldsAPartOfAnAbandonedScript() {
+  void shouldNotSaveThePartialWritesOfAnAbortedScript() {
     fixture.dataset.effects.seal();
 
     assertThat(save(false, "torn")).isEqualTo(Answer.STARTED);
     finish();
 
-    assertThat(told).containsExactly("torn not saved");
+    assertThat(results).containsExactly("torn not saved");
     assertThat(file).doesNotExist();
   }
 
   @Test
-  void noBaseShouldBeginWhileTheLogIsBeingReplaced() throws IOException {
+  void shouldNotStartABaseWhileTheAofIsBeingReplaced() throws IOException {
     LogKeeper.Change change = on.start(LogKeeper.Purpose.REPLICAS);
     persistence.takeBase();
     assertThat(bases.canBegin()).isFalse();
@@ -190,7 +190,7 @@ class ServerPersistenceTest {
     assertThat(facts.isBaseScheduled()).isTrue();
 
     finish();
-    assertThat(told).containsExactly("first saved");
+    assertThat(results).containsExactly("first saved");
     assertThat(keysInFile()).isEqualTo(KEYS);
     nextRound();
     assertThat(bases.isUnderWay()).isTrue();
@@ -207,13 +207,13 @@ class ServerPersistenceTest {
     nextRound();
     assertThat(saves.isSaving()).isTrue();
     finish();
-    assertThat(told).containsExactly("first saved", "fourth saved");
+    assertThat(results).containsExactly("first saved", "fourth saved");
     assertThat(facts.saves()).isEqualTo(2);
     assertThat(facts.bases()).isOne();
   }
 
   @Test
-  void whatATransactionAsksForShouldBeginAfterItAndSavesFirst() {
+  void shouldDeferSnapshotsUntilTheTransactionEndsAndRunTheSaveFirst() {
     client.executing();
     assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
     assertThat(save(false, "its own")).isEqualTo(Answer.SCHEDULED);
@@ -228,7 +228,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void aBaseShouldWaitForADatasetThatItMayHold() {
+  void shouldDeferABaseWhileTheDatasetIsDiverged() {
     parts.condition.diverged();
     assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
     nextRound();
@@ -239,7 +239,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void aBaseShouldBecomeThatOfTheLogThatRuns() throws IOException {
+  void shouldAddANewBaseToTheRunningAof() throws IOException {
     on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
     on.say("more");
     assertThat(persistence.takeBase()).isEqualTo(Answer.STARTED);
@@ -252,12 +252,12 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void flushallShouldEndASaveAndReachTheDiskByAnother() throws IOException {
+  void flushallShouldCancelTheRunningSaveAndStartANewSave() throws IOException {
     assertThat(save(false, "full")).isEqualTo(Answer.STARTED);
     BooleanSupplier isUnsaved = flushAll();
     nextRound();
     finish();
-    assertThat(told).containsExactly("full not saved");
+    assertThat(results).containsExactly("full not saved");
     assertThat(file).doesNotExist();
     assertThat(saveRequests.forbidWrites()).isFalse();
 
@@ -272,11 +272,11 @@ class ServerPersistenceTest {
     assertThat(keysInFile()).isZero();
     nextRound();
     finish();
-    assertThat(told).containsExactly("full not saved", "empty saved");
+    assertThat(results).containsExactly("full not saved", "empty saved");
   }
 
   @Test
-  void aFlushallDuringTheSaveOfAnotherShouldWaitForASaveOfItsOwn() throws IOException {
+  void aSecondFlushallShouldWaitForItsOwnSave() throws IOException {
     BooleanSupplier first = flushAll();
     fixture.fill(KEYS);
     nextRound();
@@ -293,7 +293,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void aFlushallWhoseSaveFailsShouldWaitNoLonger() {
+  void flushallShouldStopWaitingWhenItsSaveFails() {
     file = directory.resolve("missing/dump.rdb");
     BooleanSupplier isUnsaved = flushAll();
     nextRound();
@@ -309,7 +309,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void flushallShouldSaveNothingThatALogHoldsOrNobodyWants() throws ConfigException {
+  void flushallShouldNotSaveWithAofEnabledOrWithoutSavePoints() throws ConfigException {
     set("appendonly", "yes");
     assertThat(persistence.flushingAll()).isNull();
     nextRound();
@@ -326,7 +326,7 @@ class ServerPersistenceTest {
     file = directory.resolve("missing/dump.rdb");
     save(false, "nowhere");
     finish();
-    assertThat(told).containsExactly("nowhere not saved");
+    assertThat(results).containsExactly("nowhere not saved");
     assertThat(saveRequests.forbidWrites()).isTrue();
     set("stop-writes-on-bgsave-error", "no");
     assertThat(saveRequests.forbidWrites()).isFalse();

@@ -82,7 +82,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void shouldMakeWritersWaitAndServeEverybodyElse() throws IOException {
+  void shouldBlockWritersAndServeOtherClients() throws IOException {
     InProcessServer server = start();
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());
@@ -109,7 +109,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void shouldExecuteTheWritesOfAClientThatHangsUpWhileTheyWait() throws IOException {
+  void shouldExecuteStalledWritesAfterTheClientDisconnects() throws IOException {
     InProcessServer server = start();
     RespClient other = server.client();
     BaseDraft stall = stall();
@@ -132,7 +132,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void shouldMakeScriptsAndTransactionsThatWriteWaitToo() throws IOException {
+  void shouldBlockScriptsAndTransactionsThatWrite() throws IOException {
     InProcessServer server = start();
     RespClient other = server.client();
     RespClient transaction = closedLater(server.connect());
@@ -154,7 +154,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void shouldAcknowledgeNoWriteBeforeItIsInTheFileWhenConfiguredSo() throws IOException {
+  void shouldHoldWriteRepliesWhenAofWriteBeforeReplyIsSet() throws IOException {
     InProcessServer server = start("--aof-write-before-reply", "yes");
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());
@@ -192,7 +192,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void shouldNotDisconnectAsIdleAClientWhoseReplyWaitsForTheDisk() throws IOException {
+  void shouldNotApplyTheIdleTimeoutWhileAReplyWaitsForTheDisk() throws IOException {
     InProcessServer server = start("--aof-write-before-reply", "yes");
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());
@@ -209,7 +209,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void shouldNotMakeAnybodyWaitForAnAofThatNoStartReads() throws IOException {
+  void shouldNotBlockWritersWhenAppendonlyIsOff() throws IOException {
     InProcessServer server = start();
     RespClient client = server.client();
     client.text("CONFIG", "SET", "appendonly", "no");

@@ -11,7 +11,7 @@ class StreamAgeTest {
   private static final long GRAIN = 10;
 
   @Test
-  void shouldNeverUnderestimateAnAgeNorOverestimateItByMoreThanAGrain() {
+  void shouldOnlyOverestimateTheAgeAndByAtMostTheGranularity() {
     SplittableRandom random = new SplittableRandom(1);
     StreamAge age = new StreamAge(GRAIN, 1024);
     List<Long> appendedAt = new ArrayList<>();

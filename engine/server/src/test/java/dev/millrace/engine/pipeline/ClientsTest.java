@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ClientsTest {
   private final ReplyPool pool = new ReplyPool();
   private final Clients clients = new Clients();
-  private final List<String> told = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
 
   @AfterEach
   void close() {
@@ -33,18 +33,18 @@ class ClientsTest {
     return new Client.Blocker() {
       @Override
       public void timedOut(Client client) {
-        told.add(name + " timed out");
+        events.add(name + " timed out");
       }
 
       @Override
       public void abandoned(Client client) {
-        told.add(name + " abandoned");
+        events.add(name + " abandoned");
       }
     };
   }
 
   @Test
-  void shouldTellBlockersInTheOrderTheirTimeIsOver() {
+  void shouldTimeOutBlockedClientsInDeadlineOrder() {
     Client late = connect();
     Client early = connect();
     Client never = connect();
@@ -52,9 +52,9 @@ class ClientsTest {
     clients.block(early, blocker("early"), 100);
     clients.block(never, blocker("never"), 0);
     clients.expireBlocked(99);
-    assertThat(told).isEmpty();
+    assertThat(events).isEmpty();
     clients.expireBlocked(250);
-    assertThat(told)
+    assertThat(events)
         .containsExactly("early timed out", "early abandoned", "late timed out", "late abandoned");
     assertThat(clients.blockedCount()).isEqualTo(1);
     assertThat(clients.pollRunnable()).isSameAs(early);
@@ -63,24 +63,24 @@ class ClientsTest {
   }
 
   @Test
-  void shouldForgetADeadlineWhenTheClientWasUnblockedBefore() {
+  void shouldDropTheDeadlineOfAnUnblockedClient() {
     Client client = connect();
     clients.block(client, blocker("first"), 100);
     clients.unblock(client, 0);
     clients.block(client, blocker("second"), 300);
     clients.expireBlocked(200);
-    assertThat(told).isEmpty();
+    assertThat(events).isEmpty();
     clients.expireBlocked(300);
-    assertThat(told).containsExactly("second timed out", "second abandoned");
+    assertThat(events).containsExactly("second timed out", "second abandoned");
   }
 
   @Test
-  void shouldTellABlockerWhenItsClientIsGone() {
+  void shouldNotifyTheBlockerWhenItsClientIsRemoved() {
     Client client = connect();
     clients.block(client, blocker("gone"), 100);
     clients.remove(client);
     clients.expireBlocked(1000);
-    assertThat(told).containsExactly("gone abandoned");
+    assertThat(events).containsExactly("gone abandoned");
     assertThat(clients.blockedCount()).isZero();
     assertThat(clients.byId(client.id())).isNull();
   }

@@ -34,7 +34,7 @@ class CommitOffsetTest {
   }
 
   @Test
-  void aFollowerShouldReplyAtOnceAndPassOnOnlyWhatWasAnnounced() {
+  void aFollowerShouldReplyImmediatelyButForwardOnlyUpToTheAnnouncedOffset() {
     commit.synchronizeBy(node);
     assertThat(commit.limit(100)).isZero();
     commit.announce(40);

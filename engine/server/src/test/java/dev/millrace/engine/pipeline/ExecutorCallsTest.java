@@ -43,7 +43,7 @@ class ExecutorCallsTest {
   }
 
   @Test
-  void shouldThrowTheFailureOfAskedWorkToTheCallerOnly() {
+  void askShouldPropagateAFailureToTheCallerOnly() {
     assertThatThrownBy(() -> calls.ask(this::fail)).isSameAs(failure);
     assertThatThrownBy(() -> calls.ask(this::fail, Duration.ZERO))
         .isInstanceOf(ExecutionException.class)

@@ -53,7 +53,7 @@ class LookAheadTest {
   }
 
   @Test
-  void theMemberOfACommandShouldBeWhereItsDeclarationHasAFieldOrMember() {
+  void theMemberIndexShouldMatchTheDeclaredFieldOrMemberArgument() {
     List<String> found = new ArrayList<>();
     for (Command command : runner.table().all()) {
       List<Argument> arguments = command.arguments();

@@ -67,7 +67,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l1_whatFollowsARollBeginsWithSelectEvenWhenItIsAPing() {
+  void l1_aNewSegmentShouldStartWithSelectEvenBeforeAPing() {
     append(3, INCR);
     long rolledAt = stream.roll();
     stream.ping();
@@ -77,8 +77,8 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l2_aFullSegmentIsRolledAtTheEndOfARoundWhereTheNextOneBegins() {
-    ring.addConsumer("test", (event, sequence, endOfBatch) -> note(event));
+  void l2_shouldRollAFullSegmentAtARoundBoundary() {
+    ring.addConsumer("test", (event, sequence, endOfBatch) -> recordRoll(event));
     ring.start();
     stream.segmentBytes(100);
     for (int i = 0; i < 10; i++) {
@@ -100,8 +100,8 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l4_aRollRightAfterARestartEndsTheSegmentTheServerStoppedIn() {
-    ring.addConsumer("test", (event, sequence, endOfBatch) -> note(event));
+  void l4_aRollRightAfterARestartShouldCloseTheRecoveredSegment() {
+    ring.addConsumer("test", (event, sequence, endOfBatch) -> recordRoll(event));
     ring.start();
     append(0, INCR);
     stream.publish();
@@ -113,7 +113,7 @@ class ReplicationStreamTest {
     }
   }
 
-  private synchronized void note(StreamEvent event) {
+  private synchronized void recordRoll(StreamEvent event) {
     if (event.kind() == StreamEvent.Kind.ROLL) {
       events.add(Long.toString(event.offset()));
     }
@@ -124,7 +124,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void shouldWrapSeveralEffectsOfOneUnitAndLeaveASingleOneBare() {
+  void shouldWrapEffectsInMultiExecOnlyWhenThereAreSeveral() {
     try (Effects effects = new Effects()) {
       effects.command(0, 2).argument("INCR").argument("n");
       effects.flushTo(stream);
@@ -151,7 +151,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void shouldKeepEffectsWholeWhenTheirBufferGrows() {
+  void shouldKeepEffectsIntactWhenTheirBufferGrows() {
     byte[] value = new byte[300_000];
     java.util.Arrays.fill(value, (byte) 'v');
     try (Effects effects = new Effects()) {

@@ -10,7 +10,7 @@ class StatisticsTest {
    * heap.
    */
   @Test
-  void shouldTakeTheFirstWordOfAnErrorForItsCodeUnlessItIsLongOrAllThereIs() {
+  void shouldUseTheFirstWordAsErrorCodeUnlessTooLongOrTheOnlyWord() {
     Statistics statistics = new Statistics();
     statistics.errorReplied("A".repeat(30) + " x");
     statistics.errorReplied("B".repeat(31) + " x");

@@ -53,7 +53,7 @@ class TicksTest {
   }
 
   @Test
-  void aRequestToAnIdleServerShouldBringTheNextTickWithinAPeriodAndNotWaitForIt() {
+  void aRequestToAnIdleServerShouldScheduleTheNextTickOnePeriodLater() {
     ticksIn(10, 0);
     now = ticks.dueNanos() - Ticks.IDLE_PERIOD_NANOS / 2;
 

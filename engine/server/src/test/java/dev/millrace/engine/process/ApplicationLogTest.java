@@ -48,7 +48,7 @@ class ApplicationLogTest {
   }
 
   @Test
-  void shouldLeaveTheConfigurationOfAnApplicationsLogbackAsItIs() throws IOException {
+  void shouldNotChangeTheApplicationsLogbackConfiguration() throws IOException {
     Files.writeString(
         directory.resolve("logback-test.xml"),
         """

@@ -20,7 +20,7 @@ class HangUpTest {
   private static final int CLIENTS = 200;
 
   @Test
-  void shouldCarryOutWhatAClientSentBeforeItHungUp() throws Exception {
+  void shouldExecuteCommandsSentBeforeADisconnect() throws Exception {
     try (InProcessServer server = InProcessServer.start()) {
       for (int i = 0; i < CLIENTS; i++) {
         sendAndHangUp(server.port(), "INCR calls\r\nSET a" + i + " 1\r\nSET b" + i + " 1\r\n");
@@ -31,7 +31,7 @@ class HangUpTest {
   }
 
   @Test
-  void shouldCarryOutWhatCameBeforeAMistakeInTheProtocol() throws Exception {
+  void shouldExecuteCommandsSentBeforeAProtocolError() throws Exception {
     try (InProcessServer server = InProcessServer.start()) {
       for (int i = 0; i < CLIENTS; i++) {
         sendAndHangUp(server.port(), "INCR calls\r\n*1\r\nthis is no length\r\n");

@@ -14,7 +14,7 @@ class LostThreadTest {
   private final LostThread handler = new LostThread(exits::incrementAndGet);
 
   @Test
-  void shouldEndTheProcessWhenMemoryIsMissingAndOnlyThen() {
+  void shouldExitOnlyOnOutOfMemoryError() {
     handler.uncaughtException(Thread.currentThread(), new Quiet("no thread can be started"));
     assertThat(exits).hasValue(1);
     IllegalStateException defect = new IllegalStateException("a defect");
@@ -24,7 +24,7 @@ class LostThreadTest {
   }
 
   @Test
-  void shouldEndTheProcessEvenWhenThereIsNoMemoryToTellOfIt() {
+  void shouldExitEvenIfLoggingTheErrorRunsOutOfMemory() {
     Quiet untellable =
         new Quiet("no buffer can be had") {
           private static final long serialVersionUID = 1;

@@ -31,14 +31,14 @@ class OomScoreTest {
   }
 
   @Test
-  void shouldLeaveTheSystemAloneWhileTurnedOff() throws Exception {
+  void shouldNotChangeTheScoreWhenDisabled() throws Exception {
     score.apply();
     score.roleChanged();
     assertThat(file).hasContent("22\n");
   }
 
   @Test
-  void shouldAddTheValueOfTheRoleAndPutBackWhatItFound() throws Exception {
+  void shouldAddThePerRoleValueAndRestoreTheOriginalWhenDisabled() throws Exception {
     config.server.oomScoreAdj.value(OomScoreAdj.YES);
     score.apply();
     assertThat(file).hasContent("32");
@@ -51,7 +51,7 @@ class OomScoreTest {
   }
 
   @Test
-  void shouldSetTheValueItselfWhereItIsAbsoluteAndKeepWithinTheBounds() throws Exception {
+  void shouldSetAndClampTheScoreInAbsoluteMode() throws Exception {
     config.server.oomScoreAdj.value(OomScoreAdj.ABSOLUTE);
     score.apply();
     assertThat(file).hasContent("10");
@@ -61,7 +61,7 @@ class OomScoreTest {
   }
 
   @Test
-  void shouldSayWhenTheSystemRefuses() throws IOException {
+  void shouldThrowWhenTheScoreCannotBeSet() throws IOException {
     Files.delete(file);
     config.server.oomScoreAdj.value(OomScoreAdj.RELATIVE);
     assertThatThrownBy(score::apply).isInstanceOf(ConfigException.class);

@@ -35,7 +35,7 @@ class PidFileTest {
   }
 
   @Test
-  void shouldBeReplacedOnlyOnceThatProcessHasEnded() throws Exception {
+  void shouldReplaceThePidFileOnlyAfterItsProcessExits() throws Exception {
     Files.setLastModifiedTime(file, FileTime.from(Instant.now().plusSeconds(60)));
     PidFile.write(file);
     assertThat(file).hasContent(Long.toString(other.pid()));
@@ -45,7 +45,7 @@ class PidFileTest {
   }
 
   @Test
-  void shouldBeReplacedIfItIsOlderThanThatProcess() throws Exception {
+  void shouldReplaceAPidFileOlderThanTheProcessItNames() throws Exception {
     Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
     PidFile.write(file);
     assertThat(file).hasContent(OURS);

@@ -18,7 +18,7 @@ class RepeatedWarningsTest {
   }
 
   @Test
-  void shouldLogEachWarningOfTheLibraryOnceAMinuteAndEverythingElseAlways() {
+  void shouldRateLimitOnlyLibraryWarningsToOncePerMinute() {
     assertThat(isLogged("library.A", Level.WARN, "down")).isTrue();
     assertThat(isLogged("library.A", Level.WARN, "down")).isFalse();
     assertThat(isLogged("library.A", Level.WARN, "slow")).isTrue();
@@ -30,7 +30,7 @@ class RepeatedWarningsTest {
   }
 
   @Test
-  void shouldNotTakeACountOfRepetitionsForANewKindNorRepeatWhatAVoterLogsItself() {
+  void shouldIgnoreRepeatCountsAndSuppressWarningsTheVoterAlreadyLogs() {
     assertThat(isLogged("library.A", Level.WARN, "Failed: down")).isTrue();
     assertThat(isLogged("library.A", Level.WARN, "Failed (Repeated 8 times in 5s): down"))
         .isFalse();

@@ -23,7 +23,7 @@ class ServerLogSettingsTest {
   private static final String TIME = "\\d\\d [A-Z][a-z]{2} \\d{4} \\d\\d:\\d\\d:\\d\\d\\.\\d{3}";
 
   @Test
-  void shouldWriteItsLogAsRedisDoesToTheFileThatIsNamed() throws Exception {
+  void shouldLogToTheConfiguredFileInRedisFormat() throws Exception {
     try (LiveServer server =
         LiveServer.start("--logfile", "redis.log", "--enable-debug-command", "yes")) {
       Path log = server.directory().resolve("redis.log");
@@ -77,7 +77,7 @@ class ServerLogSettingsTest {
   }
 
   @Test
-  void shouldHideWhatAClientChoseWhenToldTo() {
+  void shouldRedactClientNamesWhenHideUserDataIsSet() {
     try (LiveServer server = LiveServer.start("--hide-user-data-from-log", "yes")) {
       evictClientNamed("secret", server);
       server.client().text("CONFIG", "SET", "hide-user-data-from-log", "no");
@@ -100,7 +100,7 @@ class ServerLogSettingsTest {
   }
 
   @Test
-  void shouldBeginWithPortAndProcessWhereScriptsLookForThem() {
+  void shouldPrintPortAndPidInTheStartupBanner() {
     try (LiveServer server = LiveServer.start("--always-show-logo", "yes")) {
       assertThat(server.log())
           .contains(" Port: " + server.port() + "\n")
@@ -109,7 +109,7 @@ class ServerLogSettingsTest {
   }
 
   @Test
-  void shouldNameItsProcessInAFileWhileItServes() throws Exception {
+  void shouldWriteAPidFileAndDeleteItOnShutdown() throws Exception {
     try (LiveServer server = LiveServer.start("--pidfile", "redis.pid")) {
       Path file = server.directory().resolve("redis.pid");
       await().untilAsserted(() -> assertThat(file).hasContent(server.processId() + "\n"));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Tests which kind of shutdown a signal requests. */
 class StopSignalsTest {
   private final Config config = new Config();
-  private final List<Lifecycle.Shutdown> asked = new ArrayList<>();
+  private final List<Lifecycle.Shutdown> requested = new ArrayList<>();
   private final List<Integer> failoversAfter = new ArrayList<>();
   private boolean shuttingDown;
   private final StopSignals signals =
@@ -25,7 +25,7 @@ class StopSignalsTest {
           new Lifecycle() {
             @Override
             public void shutdown(Shutdown how, Consumer<String> failed) {
-              asked.add(how);
+              requested.add(how);
             }
 
             @Override
@@ -40,14 +40,14 @@ class StopSignalsTest {
           },
           Runnable::run,
           ending -> {},
-          () -> failoversAfter.add(asked.size()));
+          () -> failoversAfter.add(requested.size()));
 
   @Test
-  void shouldAskForTheEndAsTheModesSay() {
+  void shouldRequestAShutdownWithTheConfiguredModes() {
     signals.end("SIGTERM", Set.of());
     signals.end("SIGTERM", Set.of(ShutdownMode.SAVE, ShutdownMode.NOW));
     signals.end("SIGINT", Set.of(ShutdownMode.NOSAVE, ShutdownMode.FORCE));
-    assertThat(asked)
+    assertThat(requested)
         .containsExactly(
             new Lifecycle.Shutdown(null, false, false),
             new Lifecycle.Shutdown(true, true, false),
@@ -58,7 +58,7 @@ class StopSignalsTest {
   void shouldNotChangeTheOptionsOfAShutdownThatIsUnderWay() {
     shuttingDown = true;
     signals.end("SIGTERM", Set.of(ShutdownMode.NOSAVE, ShutdownMode.NOW));
-    assertThat(asked).containsExactly(Lifecycle.Shutdown.DEFAULT);
+    assertThat(requested).containsExactly(Lifecycle.Shutdown.DEFAULT);
   }
 
   @Test
@@ -66,6 +66,6 @@ class StopSignalsTest {
     signals.end("SIGTERM", Set.of(ShutdownMode.FAILOVER));
     signals.end("SIGTERM", Set.of(ShutdownMode.DEFAULT));
     assertThat(failoversAfter).containsExactly(0);
-    assertThat(asked).hasSize(2);
+    assertThat(requested).hasSize(2);
   }
 }

@@ -67,7 +67,7 @@ class SupervisionTest {
   }
 
   @Test
-  void systemdShouldHearOfStartReadinessAndEnd() {
+  void shouldNotifySystemdOfStartupReadinessAndShutdown() {
     String name = directory.resolve("notify").toString();
     try (Listener systemd = new Listener(name)) {
       Supervision supervision =
@@ -87,7 +87,7 @@ class SupervisionTest {
   }
 
   @Test
-  void shouldFindAnAbstractSocketByItselfAndTellWhenAReplicaHasCaughtUp() {
+  void shouldAutoDetectAnAbstractSocketAndNotifyWhenAReplicaHasSynced() {
     String name = "@millrace-" + ProcessHandle.current().pid();
     AtomicBoolean linked = new AtomicBoolean();
     try (Listener systemd = new Listener(name)) {
@@ -102,7 +102,7 @@ class SupervisionTest {
   }
 
   @Test
-  void shouldTellNobodyWhereNobodyWaits() {
+  void shouldDisableSupervisionWithoutANotifySocket() {
     for (Supervised wanted : Supervised.values()) {
       assertThat(Supervision.begin(wanted, Map.of()).name()).isEqualTo("no");
     }

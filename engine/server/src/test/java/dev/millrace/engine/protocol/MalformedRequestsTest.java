@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 class MalformedRequestsTest {
   private static final long CYCLES = Long.getLong("millrace.fuzz", 30_000);
   private static final long SEED = Long.getLong("millrace.fuzz.seed", 1818);
-  private static final List<String> TELLING =
+  private static final List<String> INTERESTING_TOKENS =
       List.of(
           "*",
           "$",
@@ -47,7 +47,7 @@ class MalformedRequestsTest {
 
   @Test
   @Timeout(unit = java.util.concurrent.TimeUnit.HOURS, value = 12)
-  void shouldDecodeOrRefuseWhateverComesInProportionToItsBytes() {
+  void shouldDecodeOrRejectAnyInputWithMemoryProportionalToItsSize() {
     long whole = 0;
     long refused = 0;
     for (long cycle = 0; cycle < CYCLES; cycle++) {
@@ -110,7 +110,7 @@ class MalformedRequestsTest {
         case 1 -> bytes = Arrays.copyOf(bytes, at);
         default -> {
           byte[] telling =
-              TELLING.get(random.nextInt(TELLING.size())).getBytes(StandardCharsets.ISO_8859_1);
+              INTERESTING_TOKENS.get(random.nextInt(INTERESTING_TOKENS.size())).getBytes(StandardCharsets.ISO_8859_1);
           int removed = random.nextInt(2) * Math.min(telling.length, bytes.length - at);
           byte[] changed = new byte[bytes.length + telling.length - removed];
           System.arraycopy(bytes, 0, changed, 0, at);

@@ -15,10 +15,10 @@ class RecentCommandsTest {
   private static final long SEED = Long.getLong("millrace.seed", 1);
 
   private final Map<String, KnownCommand> known = new HashMap<>();
-  private int asked;
+  private int lookups;
 
   @Test
-  void shouldAnswerAsTheTableBehindForAnyNames() {
+  void shouldMatchTheUnderlyingTableForAnyName() {
     SplittableRandom random = new SplittableRandom(SEED);
     for (String name : new String[] {"get", "GET", "gett", "geet", "gget", "set", "zincrby"}) {
       known.put(name, () -> 1);
@@ -31,13 +31,13 @@ class RecentCommandsTest {
   }
 
   @Test
-  void shouldNotAskTheTableTwiceForTheSameSpelling() {
+  void shouldCacheRepeatedLookupsOfTheSameName() {
     known.put("hincrby", () -> 1);
     RecentCommands recent = new RecentCommands(this::find);
     find(recent, "hincrby");
-    int before = asked;
+    int before = lookups;
     assertThat(find(recent, "hincrby")).isSameAs(known.get("hincrby"));
-    assertThat(asked).isEqualTo(before);
+    assertThat(lookups).isEqualTo(before);
   }
 
   private String anyKnown(SplittableRandom random) {
@@ -63,7 +63,7 @@ class RecentCommandsTest {
   }
 
   private @Nullable KnownCommand find(long address, int length) {
-    asked++;
+    lookups++;
     return known.get(new String(Memory.bytes(address, length), StandardCharsets.US_ASCII));
   }
 }

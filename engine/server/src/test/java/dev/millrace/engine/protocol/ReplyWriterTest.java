@@ -235,7 +235,7 @@ class ReplyWriterTest {
   }
 
   @Test
-  void aValueThatIsLentShouldStandBetweenItsNeighbours() {
+  void shouldKeepALentValueInOrderWithinTheReply() {
     withLentValue(loan -> {
       out.begin();
       out.ok();
@@ -251,7 +251,7 @@ class ReplyWriterTest {
   }
 
   @Test
-  void aValueThatIsLentShouldGoBackWhenItsReplyIsUnwritten() {
+  void shouldReleaseALentValueWhenItsReplyIsTruncated() {
     withLentValue(loan -> {
       out.ok();
       long mark = out.bytesPending();
@@ -263,7 +263,7 @@ class ReplyWriterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, LENT_BYTES})
-  void l7_aValueThatIsLentShouldCountForTheBound(int bytesMax) {
+  void l7_shouldCountALentValueTowardsTheOutputLimit(int bytesMax) {
     out.bound(pending -> pending <= bytesMax);
     withLentValue(loan -> {
       out.bulk(loan, LENT_BYTES);

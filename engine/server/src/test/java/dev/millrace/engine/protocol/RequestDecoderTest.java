@@ -75,7 +75,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void shouldDecodeTheSameHoweverTheStreamIsCut() {
+  void shouldDecodeIdenticallyAtEverySplitPosition() {
     List<byte[]> streams = new ArrayList<>();
     CORPUS.forEach(s -> streams.add(bytes(s)));
     streams.add(bytes(String.join("", CORPUS.subList(0, 7))));
@@ -93,7 +93,7 @@ class RequestDecoderTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
-  void shouldNotDependOnTheCutsOfADamagedStream(long seed) {
+  void shouldDecodeACorruptStreamIdenticallyHoweverItIsSplit(long seed) {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     byte[] alphabet = bytes("*$0123456789\r\n\r\n\"'\\x PINGget-+\0\u00ff");
     for (int round = 0; round < 800; round++) {
@@ -115,7 +115,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void shortArgumentsThatArriveWholeShouldBeReadAsThoseThatComeByteByByte() {
+  void shouldDecodeShortArgumentsIdenticallyInOneReadOrByteByByte() {
     for (int length : new int[] {0, 1, 9, 10, 99, 100}) {
       byte[] sound = bytes("*2\r\n$" + length + "\r\n" + "7".repeat(length) + "\r\n$3\r\nkey\r\n");
       int[] everywhere = IntStream.range(1, sound.length).toArray();
@@ -168,7 +168,7 @@ class RequestDecoderTest {
 
   @Test
   @Tag("long")
-  void shouldReadALineThatComesByteByByteOnce() {
+  void shouldNotRescanALineThatArrivesByteByByte() {
     byte[] line = bytes("x".repeat(60_000) + "\r\n");
     RequestDecoder decoder = decoder();
     long start = System.nanoTime();
@@ -184,7 +184,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void shouldHoldSmallerLimitsUntilTheClientHasAuthenticated() {
+  void shouldEnforceLowerLimitsBeforeAuthentication() {
     RequestDecoder decoder = decoder();
     decoder.restricted(true);
     assertThat(Decoded.of(bytes("*11\r\n"), 9, decoder).error())
@@ -200,7 +200,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void l7_memoryFollowsTheBytesThatArrivedAndNotTheLengthAnnounced() {
+  void l7_shouldAllocateForReceivedBytesRatherThanTheDeclaredLength() {
     RequestDecoder decoder = decoder();
     try (RequestBuffer in = new RequestBuffer(1024)) {
       byte[] header = bytes("*2\r\n$4\r\nECHO\r\n$500000000\r\n");
@@ -217,7 +217,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void aBufferAtRestShouldCountThePagesOfTheMostItEverHeldButNotWhatItGrewBy() {
+  void anIdleBufferShouldCountTouchedPagesUpToItsInitialCapacity() {
     try (RequestBuffer in = new RequestBuffer()) {
       assertThat(in.restingBytes()).isZero();
       RequestDecoder decoder = decoder();
@@ -236,7 +236,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void l7_aCommandBeyondTheQueryBufferLimitEndsTheConnectionWithoutAWord() {
+  void l7_shouldCloseWithoutAReplyWhenTheQueryBufferLimitIsExceeded() {
     RequestLimits limits = new RequestLimits();
     limits.queryBufferBytes(10_000);
     RequestDecoder decoder = new RequestDecoder(LOOKUP, limits);
@@ -253,7 +253,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void shouldTakeMoreArgumentsThanAMillion() {
+  void shouldAcceptMoreThanAMillionArguments() {
     int arguments = 1_100_000;
     byte[] one = bytes("$1\r\na\r\n");
     RequestDecoder decoder = decoder();
@@ -275,7 +275,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void shouldKeepCopiesOfCommandsOfEveryKind() {
+  void shouldCopyMultibulkInlineAndSyntheticCommands() {
     RequestDecoder decoder = decoder();
     Request request = new Request();
     try (RequestBuffer in = new RequestBuffer();

@@ -21,22 +21,22 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class KeyEventsBesideRedisTest {
   @TempDir Path directory;
-  private Conversation talk;
+  private Conversation conversation;
 
   @BeforeEach
   void start() {
-    talk = new Conversation(directory, 4, "--notify-keyspace-events", "AKEmn");
-    talk.play("0 PSUBSCRIBE|__key*@*__:*");
+    conversation = new Conversation(directory, 4, "--notify-keyspace-events", "AKEmn");
+    conversation.play("0 PSUBSCRIBE|__key*@*__:*");
   }
 
   @AfterEach
   void stop() {
-    talk.close();
+    conversation.close();
   }
 
   @Test
-  void shouldTellOfEachCommandWhatRedisTells() {
-    talk.play(
+  void shouldMatchRedisEventsForStringWrites() {
+    conversation.play(
         """
         1 DEBUG|SET-ACTIVE-EXPIRE|0
         1 SET|a|1
@@ -75,8 +75,8 @@ class KeyEventsBesideRedisTest {
   }
 
   @Test
-  void shouldTellOfReadingAndExpiryWhatRedisTells() {
-    talk.play(
+  void shouldMatchRedisEventsForReadsExpiryAndKeyCommands() {
+    conversation.play(
         """
         1 MSET|a|1|b|2|c|3|d|4|e|5|n|6|s|7
         1 GET|missing
@@ -147,21 +147,21 @@ class KeyEventsBesideRedisTest {
   }
 
   @Test
-  void shouldTellOfRestoredKeys() {
-    talk.play("1 SET|a|hello");
-    byte[] dump = (byte[]) talk.real().client().call("DUMP", "a");
-    talk.say(1, "RESTORE", "b", "0", dump);
-    talk.say(1, "RESTORE", "b", "0", dump);
-    talk.say(1, "RESTORE", "b", "100000", dump, "REPLACE");
-    talk.say(1, "RESTORE", "b", "1", dump, "REPLACE", "ABSTTL");
-    talk.say(1, "RESTORE", "b", "1", dump, "ABSTTL");
+  void shouldMatchRedisEventsForRestore() {
+    conversation.play("1 SET|a|hello");
+    byte[] dump = (byte[]) conversation.real().client().call("DUMP", "a");
+    conversation.say(1, "RESTORE", "b", "0", dump);
+    conversation.say(1, "RESTORE", "b", "0", dump);
+    conversation.say(1, "RESTORE", "b", "100000", dump, "REPLACE");
+    conversation.say(1, "RESTORE", "b", "1", dump, "REPLACE", "ABSTTL");
+    conversation.say(1, "RESTORE", "b", "1", dump, "ABSTTL");
   }
 
   @Test
-  void shouldTellOnlyWhatIsAskedFor() {
+  void shouldPublishOnlyTheConfiguredEventClasses() {
     for (String flags : List.of("", "K", "E", "Kg", "E$", "KE$g", "KEA", "Em", "Kn", "KEx")) {
-      talk.say(1, "CONFIG", "SET", "notify-keyspace-events", flags);
-      talk.play(
+      conversation.say(1, "CONFIG", "SET", "notify-keyspace-events", flags);
+      conversation.play(
           """
           2 SET|a|1|EX|100
           2 SET|new|1
@@ -172,8 +172,8 @@ class KeyEventsBesideRedisTest {
   }
 
   @Test
-  void shouldTellWhenAKeyExpiresAndWhenItIsEvicted() {
-    talk.play(
+  void shouldPublishExpiredAndEvictedEvents() {
+    conversation.play(
         """
         1 DEBUG|SET-ACTIVE-EXPIRE|0
         1 SET|a|1|PX|1
@@ -183,7 +183,7 @@ class KeyEventsBesideRedisTest {
     while (System.nanoTime() < end) {
       Thread.onSpinWait();
     }
-    talk.play(
+    conversation.play(
         """
         1 GET|a
         1 SET|keep|1
@@ -193,13 +193,13 @@ class KeyEventsBesideRedisTest {
     while (System.nanoTime() < end) {
       Thread.onSpinWait();
     }
-    talk.play("1 SET|b|2");
+    conversation.play("1 SET|b|2");
 
-    for (RespClient client : List.of(talk.ours().client(), talk.real().client())) {
+    for (RespClient client : List.of(conversation.ours().client(), conversation.real().client())) {
       client.text("CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory", "1");
       client.call("SET", "more", "1");
     }
-    for (RespClient listener : List.of(talk.ours(0), talk.real(0))) {
+    for (RespClient listener : List.of(conversation.ours(0), conversation.real(0))) {
       StringBuilder heard = new StringBuilder();
       while (!heard.toString().contains("evicted")) {
         heard.append(listener.readWire());
@@ -209,7 +209,7 @@ class KeyEventsBesideRedisTest {
   }
 
   @Test
-  void shouldAgreeInALongRandomConversation() {
+  void shouldMatchRedisForALongRandomCommandSequence() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     List<String> said = new ArrayList<>();
@@ -218,7 +218,7 @@ class KeyEventsBesideRedisTest {
         int client = 1 + random.nextInt(3);
         String command = command(random);
         said.add(client + " " + command);
-        talk.say(client, (Object[]) command.split("\\|", -1));
+        conversation.say(client, (Object[]) command.split("\\|", -1));
       }
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError(

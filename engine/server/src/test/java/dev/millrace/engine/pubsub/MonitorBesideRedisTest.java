@@ -18,21 +18,21 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class MonitorBesideRedisTest {
   @TempDir Path directory;
-  private Conversation talk;
+  private Conversation conversation;
 
   @BeforeEach
   void start() {
-    talk = new Conversation(directory, 4);
+    conversation = new Conversation(directory, 4);
   }
 
   @AfterEach
   void stop() {
-    talk.close();
+    conversation.close();
   }
 
   @Test
   void shouldShowCommandsAsRedisDoes() {
-    talk.play(
+    conversation.play(
         """
         0 MONITOR
         1 SET|a|b
@@ -63,14 +63,14 @@ class MonitorBesideRedisTest {
         2 PUBLISH|x|y
         2 GETEX|a|EX|0
         """);
-    talk.say(
+    conversation.say(
         2, "SET", "a", new byte[] {'"', '\\', '\n', '\r', '\t', 7, 8, 0, 31, 127, -1, ' ', '~'});
-    talk.play("2 MGET|a|b");
+    conversation.play("2 MGET|a|b");
   }
 
   @Test
-  void shouldKeepMonitorsToTheirRole() {
-    talk.play(
+  void shouldRestrictTheCommandsOfAMonitorClient() {
+    conversation.play(
         """
         0 MONITOR
         0 GET|a
@@ -90,26 +90,26 @@ class MonitorBesideRedisTest {
         0 PING
         1 GET|a
         """);
-    talk.play("2 MONITOR");
-    talk.disconnect(2);
-    talk.play("1 GET|a");
+    conversation.play("2 MONITOR");
+    conversation.disconnect(2);
+    conversation.play("1 GET|a");
   }
 
   @Test
-  void shouldShowScriptsBeforeWhatTheyRun() {
-    talk.play("0 MONITOR");
-    talk.say(1, "EVAL", "redis.call('set','a','b') return redis.call('get',KEYS[1])", "1", "a");
-    talk.say(1, "EVAL", "return 1", "0");
-    talk.play("1 SELECT|2");
-    talk.say(1, "EVAL", "return redis.pcall('incr','a','b')", "0");
-    talk.play("1 MULTI");
-    talk.say(1, "EVAL", "return redis.call('incr','n')", "0");
-    talk.play("1 EXEC");
+  void shouldShowAScriptBeforeTheCommandsItCalls() {
+    conversation.play("0 MONITOR");
+    conversation.say(1, "EVAL", "redis.call('set','a','b') return redis.call('get',KEYS[1])", "1", "a");
+    conversation.say(1, "EVAL", "return 1", "0");
+    conversation.play("1 SELECT|2");
+    conversation.say(1, "EVAL", "return redis.pcall('incr','a','b')", "0");
+    conversation.play("1 MULTI");
+    conversation.say(1, "EVAL", "return redis.call('incr','n')", "0");
+    conversation.play("1 EXEC");
   }
 
   @Test
-  void shouldNotAnswerASecondMonitor() {
-    for (RespClient monitor : List.of(talk.ours(0), talk.real(0))) {
+  void shouldNotReplyToARepeatedMonitorCommand() {
+    for (RespClient monitor : List.of(conversation.ours(0), conversation.real(0))) {
       assertThat(monitor.call("MONITOR")).isEqualTo("OK");
       monitor.send("MONITOR");
       assertThat(monitor.wire("PING")).isEqualTo("+PONG\r\n");
@@ -118,11 +118,11 @@ class MonitorBesideRedisTest {
 
   @Test
   void l7_aMonitorThatDoesNotReadIsClosed() {
-    RespClient writer = talk.ours(1);
-    talk.ours(0).call("MONITOR");
+    RespClient writer = conversation.ours(1);
+    conversation.ours(0).call("MONITOR");
     byte[] value = new byte[1 << 20];
     int written = 0;
-    while (talk.ours().client().text("CLIENT", "LIST").contains("flags=O")) {
+    while (conversation.ours().client().text("CLIENT", "LIST").contains("flags=O")) {
       writer.call("SET", "a", value);
       written++;
       assertThat(written).isLessThan(1000);

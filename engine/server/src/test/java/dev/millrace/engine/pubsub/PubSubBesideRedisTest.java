@@ -20,24 +20,24 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class PubSubBesideRedisTest {
   @TempDir Path directory;
-  private Conversation talk;
+  private Conversation conversation;
 
   @BeforeEach
   void start() {
-    talk = new Conversation(directory, 5);
-    for (RespClient third : List.of(talk.ours(3), talk.real(3))) {
+    conversation = new Conversation(directory, 5);
+    for (RespClient third : List.of(conversation.ours(3), conversation.real(3))) {
       third.call("HELLO", "3");
     }
   }
 
   @AfterEach
   void stop() {
-    talk.close();
+    conversation.close();
   }
 
   @Test
   void shouldDeliverAsRedisDoes() {
-    talk.play(
+    conversation.play(
         """
         0 SUBSCRIBE|a|b|a
         1 PSUBSCRIBE|a*
@@ -78,8 +78,8 @@ class PubSubBesideRedisTest {
   }
 
   @Test
-  void shouldKeepSubscribersToTheirCommands() {
-    talk.play(
+  void shouldRestrictTheCommandsOfASubscribedClient() {
+    conversation.play(
         """
         0 SUBSCRIBE|a
         0 GET|k
@@ -121,7 +121,7 @@ class PubSubBesideRedisTest {
 
   @Test
   void shouldSendMessagesEvenWhereRepliesAreOff() {
-    talk.play(
+    conversation.play(
         """
         3 SUBSCRIBE|a
         3 CLIENT|REPLY|OFF
@@ -133,22 +133,22 @@ class PubSubBesideRedisTest {
         0 SUBSCRIBE|x
         2 PUBLISH|x|1
         """);
-    for (RespClient silent : List.of(talk.ours(0), talk.real(0))) {
+    for (RespClient silent : List.of(conversation.ours(0), conversation.real(0))) {
       assertThat(silent.readWire()).contains("subscribe");
       assertThat(silent.readWire()).contains("message");
     }
   }
 
   @Test
-  void shouldForgetClientsThatAreGone() {
-    talk.play(
+  void shouldRemoveSubscriptionsOnDisconnect() {
+    conversation.play(
         """
         0 SUBSCRIBE|a|b
         1 SUBSCRIBE|b
         1 PSUBSCRIBE|b
         """);
-    talk.disconnect(0);
-    talk.play(
+    conversation.disconnect(0);
+    conversation.play(
         """
         2 PUBSUB|CHANNELS
         2 PUBLISH|b|x
@@ -157,7 +157,7 @@ class PubSubBesideRedisTest {
   }
 
   @Test
-  void shouldAgreeInALongRandomConversation() {
+  void shouldMatchRedisForALongRandomCommandSequence() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     List<String> said = new ArrayList<>();
@@ -169,7 +169,7 @@ class PubSubBesideRedisTest {
             client
                 + " "
                 + String.join("|", List.of(command).stream().map(Object::toString).toList()));
-        talk.say(client, command);
+        conversation.say(client, command);
       }
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError(

@@ -26,7 +26,7 @@ class SlowSubscriberTest {
   @TempDir Path directory;
 
   @Test
-  void l7_aListenerThatDoesNotReadIsClosedAtItsLimit() {
+  void l7_shouldDisconnectASubscriberAtTheHardLimit() {
     try (InProcessServer server =
             InProcessServer.start(
                 directory, "--appendonly", "no", "--client-output-buffer-limit", "pubsub 1mb 0 0");
@@ -51,7 +51,7 @@ class SlowSubscriberTest {
   }
 
   @Test
-  void l7_aListenerOverTheSoftLimitIsClosedAfterItsTime() {
+  void l7_shouldDisconnectASubscriberThatStaysOverTheSoftLimit() {
     try (InProcessServer server =
             InProcessServer.start(
                 directory,
@@ -74,7 +74,7 @@ class SlowSubscriberTest {
 
   @Test
   @Tag("long")
-  void l7_aClientThatDoesNotReadHowItIsRefusedForWantOfAPasswordIsClosed() {
+  void l7_shouldDisconnectAnUnauthenticatedClientThatDoesNotReadItsErrors() {
     byte[] requests = "SET x 5\r\n".repeat(1000).getBytes(StandardCharsets.US_ASCII);
     try (InProcessServer server =
             InProcessServer.start(directory, "--appendonly", "no", "--requirepass", "secret");
@@ -90,7 +90,7 @@ class SlowSubscriberTest {
   }
 
   @Test
-  void l7_smallMessagesThatWaitTakeLittleMoreMemoryThanTheyHaveBytes() {
+  void l7_shouldQueueSmallMessagesWithLittleMemoryOverhead() {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no");
         RespClient slow = RespClient.connect(server.port())) {
       slow.call("SUBSCRIBE", "news");

@@ -49,7 +49,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void eachClassShouldHaveItsChannel() {
+  void eachEventClassShouldUseItsOwnChannel() {
     events("CONFIG SET notify-keyspace-events VITSK");
     assertThat(events("HSET h a 1")).isEmpty();
     assertThat(writer.wire("CONFIG", "GET", "notify-keyspace-events")).contains("KSTIV");
@@ -99,7 +99,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void aFieldThatHgetexDeletesShouldBeGoneWhenItIsNamedAgain() {
+  void hgetexShouldReturnNilForARepeatedFieldThatItJustDeleted() {
     writer.call("HSET", "h", "f", "v");
 
     assertThat(RespClient.render(writer.call("HGETEX", "h", "PXAT", 1, "FIELDS", 2, "f", "f")))
@@ -107,7 +107,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void fieldsThatExpireTogetherShouldShareAnEventAndTheLastShouldDeleteTheKey() {
+  void shouldPublishOneHexpiredAndThenDelWhenAllFieldsExpireTogether() {
     events("CONFIG SET notify-keyspace-events ghK");
     writer.call("HSETEX", "h", "PX", 1, "FIELDS", 3, "a", 1, "b", 1, "c", 1);
 
@@ -117,7 +117,7 @@ class SubkeyEventsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"HMGET h a b", "HDEL h a b", "HPERSIST h FIELDS 2 a b"})
-  void aCommandShouldAnnounceTheExpiredFieldsThatItNames(String line) {
+  void shouldPublishHexpiredWhenACommandAccessesExpiredFields(String line) {
     expireUnnoticed("2 a 1 b 1");
 
     assertThat(events(line))
@@ -129,7 +129,7 @@ class SubkeyEventsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"HGET h a", "HEXISTS h a", "HSTRLEN h a", "SORT list BY *->a"})
-  void aReadShouldAnnounceTheExpiredFieldThatItMeets(String line) {
+  void shouldPublishHexpiredWhenAReadHitsAnExpiredField(String line) {
     events("RPUSH list h");
     expireUnnoticed("1 a 1");
 
@@ -141,7 +141,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void laterCommandsShouldAnnounceMissesAndOverwrites() {
+  void newerCommandsShouldPublishKeymissAndOverwrittenEvents() {
     events("CONFIG SET notify-keyspace-events moK");
 
     assertThat(events("DELEX k IFEQ v")).containsExactly("__keyspace@0__:k keymiss");
@@ -158,7 +158,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void anExpiredFieldShouldBeNamed() {
+  void theHexpiredEventShouldIncludeTheFieldName() {
     events("CONFIG SET notify-keyspace-events hT");
     writer.call("HSETEX", "h", "PX", 1, "FIELDS", 1, "f", "v");
 

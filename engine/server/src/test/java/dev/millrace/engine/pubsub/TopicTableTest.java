@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 class TopicTableTest {
   @Test
-  void shouldHoldWhatAMapHolds() {
+  void shouldMatchAHashMapModel() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     try (SlabAllocator memory = new SlabAllocator();

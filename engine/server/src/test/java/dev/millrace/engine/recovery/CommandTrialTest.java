@@ -88,7 +88,7 @@ class CommandTrialTest {
         "GEOSEARCHSTORE d g BYLINE 3 0 0 0 1 1 1",
         "RESTORE k 0 payload"
       })
-  void shouldNameACommandOfALaterRedisOrValkey(String line) {
+  void shouldReportCommandsOfANewerRedisOrValkeyAsUnsupported(String line) {
     assertThat(unsupported(line)).contains("the command '" + line.substring(0, line.indexOf(' ')));
   }
 
@@ -106,7 +106,7 @@ class CommandTrialTest {
         "RENAME a b",
         "REPLCONF GETACK *"
       })
-  void shouldPassACommandThatOnlyLacksItsDataEveryTime(String line) {
+  void shouldRepeatedlyAcceptSupportedCommandsEvenIfTheirKeysAreMissing(String line) {
     assertThat(unsupported(line)).isNull();
     assertThat(unsupported(line)).isNull();
   }
@@ -133,7 +133,7 @@ class CommandTrialTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"BITFIELD k SET u8 4000000000 1 FUTURE", "XCLAIM s g c 0 1-1 FUTURE"})
-  void shouldMissWhatItCannotTryOnAnEmptyDataset(String line) {
+  void shouldNotDetectOptionsThatCannotBeTriedOnAnEmptyDataset(String line) {
     assertThat(unsupported(line)).isNull();
   }
 }

@@ -60,7 +60,7 @@ class StreamDecodingTest {
   }
 
   @Test
-  void shouldFindEveryCommandOfAnyLengthInItsOrder() throws IOException {
+  void shouldDecodeCommandsOfAnyLengthInOrder() throws IOException {
     SplittableRandom random = new SplittableRandom(SEED);
     StringBuilder stream = new StringBuilder();
     List<String> last = new ArrayList<>();
@@ -76,7 +76,7 @@ class StreamDecodingTest {
   }
 
   @Test
-  void shouldSayWhereNoCommandIs() throws IOException {
+  void shouldReportThePositionOfTruncatedOrMalformedInput() throws IOException {
     String whole = command("SET", "k", "v");
     assertThat(decoded(whole + "*1\r\n$4\r\nPI")).containsExactly("v");
     assertThat(stopsAt).isEqualTo(whole.length());
@@ -85,7 +85,7 @@ class StreamDecodingTest {
   }
 
   @Test
-  void shouldPassOnWhatTheWorkThrowsAfterThePiecesBeforeIt() throws IOException {
+  void shouldRethrowAWorkerFailureAfterDeliveringEarlierChunks() throws IOException {
     IOException broken = new IOException("broken");
     int[] calls = new int[1];
     WorkAhead.Work<Object> work =

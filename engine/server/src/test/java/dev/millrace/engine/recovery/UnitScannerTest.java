@@ -32,7 +32,7 @@ class UnitScannerTest {
   }
 
   @Test
-  void shouldEndAtTheLastWholeUnitWhereverTheStreamIsCut() {
+  void shouldStopAtTheLastCompleteUnitOfATruncatedStream() {
     long seed = 20261123;
     SplittableRandom random = new SplittableRandom(seed);
     StringBuilder stream = new StringBuilder();
@@ -62,7 +62,7 @@ class UnitScannerTest {
   }
 
   @Test
-  void shouldFindTheSameEndsWhenTheBytesComeOneByOne() {
+  void shouldFindTheSameBoundariesWhenFedByteByByte() {
     List<String> units =
         List.of(
             command("SET", "k", ""),
@@ -108,7 +108,7 @@ class UnitScannerTest {
   }
 
   @Test
-  void shouldStopWhereSomethingIsNoCommand() {
+  void shouldStopAtMalformedInput() {
     String good = command("INCR", "n");
     for (String bad :
         List.of(

@@ -12,7 +12,7 @@ class LagTest {
   }
 
   @Test
-  void theTimeLeftShouldBeUnlimitedUnlessARealLagGrows() {
+  void theTimeLeftShouldBeUnlimitedUnlessASignificantLagIsGrowing() {
     assertThat(lag(200, 5, 10).leftSeconds()).isEqualTo(80);
     assertThat(lag(200, 5, 0).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
     assertThat(lag(14, 10, 1.4).leftSeconds()).as("PINGs alone").isEqualTo(Outlook.UNLIMITED);
@@ -20,7 +20,7 @@ class LagTest {
   }
 
   @Test
-  void aReplicaShouldBeWarnedOfWhenItFallsBehindAndAgainPastHalfOfItsAllowance() {
+  void shouldWarnWhenAReplicaFallsBehindAndAgainAtHalfTheLagLimit() {
     assertThat(lag(200, 9, 10).stateAfter(Lag.State.KEEPING_UP)).isEqualTo(Lag.State.KEEPING_UP);
     assertThat(lag(200, 10, 10).stateAfter(Lag.State.KEEPING_UP))
         .isEqualTo(Lag.State.FALLING_BEHIND);

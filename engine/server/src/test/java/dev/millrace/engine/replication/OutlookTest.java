@@ -51,7 +51,7 @@ class OutlookTest {
   }
 
   @Test
-  void theTimeLeftShouldBeTheBytesLeftAtThePresentRate() {
+  void shouldDeriveTheTimeLeftFromHeadroomAndWriteRate() {
     assertThat(missing(2_000)).isEqualTo(new Outlook(Rule.IN_LOG, 2_000, 6_000, 600, 0.75, SIZE));
     bytesPerSecond = 0;
     assertThat(missing(2_000).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
@@ -59,7 +59,7 @@ class OutlookTest {
   }
 
   @Test
-  void aReplicaShouldBeAtRiskPastHalfOfItsAllowanceAndLostBeforeTheAof() {
+  void aReplicaShouldBeAtRiskPastHalfTheRetentionLimitAndLostBeyondTheLimit() {
     assertThat(missing(4_000).state()).isEqualTo(State.RESUMABLE);
     assertThat(missing(4_001).state()).isEqualTo(State.AT_RISK);
     assertThat(missing(8_000).state()).isEqualTo(State.AT_RISK);
@@ -85,7 +85,7 @@ class OutlookTest {
   }
 
   @Test
-  void whatIsInTheBacklogShouldOutlastTheLimitsOfTheAof() {
+  void anOffsetInTheBacklogShouldStayResumableDespiteAofLimits() {
     assertThat(at(9_980, null))
         .isEqualTo(new Outlook(Rule.IN_BACKLOG, 20, 80, 8, 0.8, "repl-backlog-size"));
     assertThat(at(9_980, new Headroom(0, 0, SIZE, 0, 1_000)))
@@ -93,14 +93,14 @@ class OutlookTest {
   }
 
   @Test
-  void aReplicaThatHasWritesWhichACrashLostShouldBeLost() {
+  void aReplicaPastTheDivergencePointShouldBeReportedAsLost() {
     history = history.fork(ReplicationId.random(RANDOM), 9_000);
     assertThat(missing(1_000).state()).isEqualTo(State.RESUMABLE);
     assertThat(missing(999).state()).isEqualTo(State.LOST);
   }
 
   @Test
-  void aGraceShouldCountOnlyWhereItLastsLongerThanTheOrdinaryLimits() {
+  void aGracePeriodShouldApplyOnlyIfItOutlastsTheNormalLimits() {
     grace = Headroom.within(8_000, 1_000, SIZE).during(600_000, 540_000);
 
     assertThat(missing(2_000).leftSeconds()).isEqualTo(600);

@@ -14,7 +14,7 @@ class ReplicaAddressTest {
     "[2001:db8::7]:6380, 2001:db8::7",
     "/run/millrace.sock, /run/millrace.sock"
   })
-  void shouldBeBareWithoutThePort(String socketAddress, String address) {
+  void shouldStripThePortAndBrackets(String socketAddress, String address) {
     assertThat(Replica.withoutPort(socketAddress)).isEqualTo(address);
   }
 }

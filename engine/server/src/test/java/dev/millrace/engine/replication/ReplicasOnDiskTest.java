@@ -77,7 +77,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   }
 
   @Test
-  void aDepartureShouldBeWrittenAtOnceAndProgressOnceASecond() {
+  void shouldPersistDisconnectsImmediatelyAndOffsetsOncePerSecond() {
     disk.update(true, List.of(), at(10));
     assertThat(file()).as("the executor writes nothing").doesNotExist();
     assertThat(found()).containsExactly(at(10).getFirst().afterCrash(50_000));
@@ -95,7 +95,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   }
 
   @Test
-  void thereShouldBeNoFileWithoutReplicas() {
+  void shouldKeepNoFileWhenThereAreNoReplicas() {
     disk.update(true, List.of(), List.of());
     assertThat(queued).isEmpty();
     disk.update(true, at(10), List.of());
@@ -106,7 +106,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   }
 
   @Test
-  void l7_aSlowDiskQueuesOneWriteWhichCannotUndoTheLast() {
+  void l7_shouldQueueAtMostOneWriteAndNeverOverwriteTheFinalState() {
     for (int offset = 0; offset < 10; offset++) {
       disk.update(true, at(offset), List.of());
     }
@@ -116,7 +116,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   }
 
   @Test
-  void aWriteThatFailedShouldBeRepeated() throws IOException {
+  void shouldRetryAFailedWrite() throws IOException {
     Path obstacle = Files.createDirectory(directory.resolve("appendonlydir.replicas.tmp"));
     disk.update(true, at(10), List.of());
     assertThat(found()).isEmpty();

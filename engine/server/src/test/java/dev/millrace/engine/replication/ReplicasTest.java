@@ -28,7 +28,7 @@ class ReplicasTest {
     pool.close();
   }
 
-  private Replica asks(String host, int port, @Nullable ReplicationId id, long offset) {
+  private Replica sendsPsync(String host, int port, @Nullable ReplicationId id, long offset) {
     Replica replica =
         replicas.of(new Client(1, null, new ReplyWriter(pool, new DroppedReplies()), 0));
     replica.announcedAddress(host);
@@ -41,13 +41,13 @@ class ReplicasTest {
   }
 
   private Replica resumes(String host, int port, long offset) {
-    Replica replica = asks(host, port, ID, offset);
+    Replica replica = sendsPsync(host, port, ID, offset);
     replica.acknowledged(offset, -1, nowMillis);
     return replica;
   }
 
   private Replica syncs(String host, int port, long offset) {
-    Replica replica = asks(host, port, null, -1);
+    Replica replica = sendsPsync(host, port, null, -1);
     replica.acknowledged(offset, -1, nowMillis);
     return replica;
   }
@@ -67,29 +67,29 @@ class ReplicasTest {
   }
 
   @Test
-  void aReplicaShouldBeAbsentFromItsDepartureUntilItReturnsEvenWithoutData() {
+  void shouldListAReplicaAsAbsentUntilItReconnectsWithOrWithoutData() {
     leaves(syncs("a", 1, 10));
     leaves(syncs("b", 1, 10));
     assertThat(absent()).containsExactly("a:1@10", "b:1@10");
     resumes("b", 1, 10);
     assertThat(absent()).containsExactly("a:1@10");
-    asks("a", 1, null, -1);
+    sendsPsync("a", 1, null, -1);
     assertThat(absent()).isEmpty();
   }
 
   @Test
-  void aToolWithoutAPortOrAReplicaThatNeverLoadedItsBaseShouldLeaveNoEntryAndTakeNone() {
+  void toolsAndNeverSyncedReplicasShouldNotChangeTheAbsentList() {
     leaves(syncs("a", 1, 10));
     leaves(resumes("tool", 0, 10));
-    leaves(asks("b", 1, null, -1));
+    leaves(sendsPsync("b", 1, null, -1));
     assertThat(absent()).containsExactly("a:1@10");
   }
 
   @Test
-  void aReplicaUnderANewAddressShouldBeRecognizedByItsPositionAndPreferablyItsPort() {
+  void shouldMatchAMovedReplicaByOffsetAndPreferTheSamePort() {
     leaves(syncs("a", 1, 10));
     leaves(syncs("b", 2, 10));
-    asks("stranger", 2, FOREIGN, 10);
+    sendsPsync("stranger", 2, FOREIGN, 10);
     resumes("behind", 2, 9);
     resumes("ahead", 2, 11);
     assertThat(absent()).hasSize(2);
@@ -100,7 +100,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aConnectionThatTimesOutAfterItsReplicaHasReturnedShouldLeaveNoEntry() {
+  void shouldNotListAReconnectedReplicaWhenItsOldConnectionTimesOut() {
     leaves(syncs("away", 1, 10));
     Replica stale = syncs("a", 1, 10);
     Replica staleOfMoved = syncs("b", 1, 20);
@@ -113,7 +113,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aLiveReplicaShouldNotBeTakenForOneThatHasMoved() {
+  void shouldNotMistakeALiveReplicaForAMovedReplica() {
     Replica recent = syncs("recent", 1, 10);
     resumes("b", 1, 10);
     Replica slow = syncs("slow", 1, 20);
@@ -141,7 +141,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aGraceShouldEndWithItsPeriodOrWhenItsReplicaOrToolReturnsOrIsForgotten() {
+  void aGracePeriodShouldEndOnExpiryReconnectOrForget() {
     Replica tool = resumes("tool", 0, 10);
     leaves(syncs("a", 1, 20));
     leaves(syncs("b", 1, 30));
@@ -162,7 +162,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aGraceThatIsRestartedShouldLastAWholePeriodAndKeepNoMore() {
+  void aRestartedGracePeriodShouldRunInFullWithTheSameClaim() {
     leaves(syncs("a", 1, 20));
     replicas.absent().restartGraces(60_000);
     replicas.absent().endGraces(69_999, 10_000);

@@ -17,7 +17,7 @@ class HousekeepingTest {
           List.of(now -> done.add("second" + (now - START))));
 
   @Test
-  void shouldDoSomeAtEachTickAndTheRestOnceASecond() {
+  void shouldRunPerTickAndPerSecondTasksOnSchedule() {
     for (long millis : new long[] {0, 100, 999, 1000, 1100, 2500, 3400, 3500}) {
       housekeeping.tick(START + millis);
     }
@@ -29,7 +29,7 @@ class HousekeepingTest {
   }
 
   @Test
-  void shouldGoOnOnceASecondAfterTheClockWasSetBack() {
+  void shouldKeepRunningPerSecondTasksAfterTheClockJumpsBack() {
     for (long millis : new long[] {3_600_000, 0, 500, 1000}) {
       housekeeping.tick(START + millis);
     }
@@ -39,7 +39,7 @@ class HousekeepingTest {
   }
 
   @Test
-  void shouldDoNothingWhileItIsStoppedNorBetweenTheTicks() {
+  void shouldRunNoTasksOrSlicesWhileStopped() {
     housekeeping.stopped(true);
     housekeeping.tick(START);
     assertThat(housekeeping.unlessStopped(now -> true).run(START)).isFalse();

@@ -31,7 +31,7 @@ class ListeningTest {
   @TempDir Path directory;
 
   @Test
-  void shouldListenOnAnotherPortFromNowOnAndKeepItsClients() throws IOException {
+  void shouldChangeThePortWithoutDroppingClients() throws IOException {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no");
         RespClient old = RespClient.connect(server.port())) {
       int before = server.port();
@@ -64,7 +64,7 @@ class ListeningTest {
   }
 
   @Test
-  void shouldSayWhyItCannotListenAndEndInOrder() throws IOException {
+  void shouldLogABindFailureAndExitCleanly() throws IOException {
     try (ServerSocket taken = new ServerSocket(0)) {
       String port = Integer.toString(taken.getLocalPort());
       assertThat(LiveServer.refusal(directory, "--port", port, "--bind", "*"))
@@ -79,7 +79,7 @@ class ListeningTest {
   }
 
   @Test
-  void shouldGoOnAsBeforeWhenItCannotListenThere() {
+  void shouldKeepTheOldListenerWhenRebindingFails() {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no");
         InProcessServer other = InProcessServer.start(directory, "--appendonly", "no")) {
       RespClient client = server.client();
@@ -102,7 +102,7 @@ class ListeningTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "epoll", "nio"})
-  void shouldServeASocketInTheFileSystem(String transport) throws Exception {
+  void shouldListenOnAUnixSocket(String transport) throws Exception {
     Path path = directory.resolve("server.sock");
     Files.createFile(path);
     try (InProcessServer server =

@@ -24,7 +24,7 @@ class PauseTest {
   @TempDir Path directory;
 
   @Test
-  void shouldHideWhatHasExpiredAndDeleteItAfterThePause() {
+  void shouldHideExpiredKeysAndDeleteThemAfterThePause() {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no")) {
       RespClient client = server.client();
       client.call("SET", "gone", "v", "PX", "1");
@@ -39,7 +39,7 @@ class PauseTest {
   }
 
   @Test
-  void shouldCountWhoeverThePauseHoldsBack() {
+  void shouldCountPausedClientsAsBlocked() {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no");
         RespClient held = RespClient.connect(server.port())) {
       server.client().call("CLIENT", "PAUSE", "100000", "WRITE");
@@ -53,7 +53,7 @@ class PauseTest {
   }
 
   @Test
-  void shouldHoldBackSubcommandsThatWrite() {
+  void shouldPauseWriteSubcommands() {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no");
         RespClient held = RespClient.connect(server.port())) {
       server.client().call("CLIENT", "PAUSE", "100000", "WRITE");
@@ -69,7 +69,7 @@ class PauseTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"WRITE", "ALL"})
-  void shouldRefuseAtOnceWhatRedisRefusesAtOnce(String mode) {
+  void shouldRejectTheSameCommandsAsRedisWithoutPausingThem(String mode) {
     try (RealRedis redis = RealRedis.start();
         InProcessServer server = InProcessServer.start(directory, "--appendonly", "no")) {
       assertThat(refusalsInPause(server.port(), mode))
@@ -121,7 +121,7 @@ class PauseTest {
   }
 
   @Test
-  void shouldHoldBackWhatAMasterSends() {
+  void shouldNotApplyTheMastersWritesWhilePaused() {
     try (RealRedis master = RealRedis.start("--repl-diskless-sync-delay", "0");
         InProcessServer replica = InProcessServer.start(directory)) {
       RespClient client = replica.client();

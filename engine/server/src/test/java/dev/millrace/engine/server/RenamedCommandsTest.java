@@ -51,7 +51,7 @@ class RenamedCommandsTest {
   }
 
   @Test
-  void shouldWriteTheLogUnderTheCommandsOwnNames() throws IOException {
+  void shouldWriteTheOriginalCommandNamesToTheAof() throws IOException {
     try (InProcessServer server = start("rename-command SET schreibe")) {
       server.client().call("schreibe", "k", "v");
       server.client().call("MULTI");
@@ -74,7 +74,7 @@ class RenamedCommandsTest {
   }
 
   @Test
-  void shouldNotStartWithANameThatIsNoneOrIsTaken() {
+  void shouldRefuseToRenameAnUnknownCommandOrToAnExistingName() {
     assertThatThrownBy(() -> start("rename-command nosuch x"))
         .hasMessageContaining("No such command in rename-command");
     assertThatThrownBy(() -> start("rename-command get set"))

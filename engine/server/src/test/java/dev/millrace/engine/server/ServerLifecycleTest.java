@@ -28,14 +28,14 @@ import org.junit.jupiter.api.Test;
 class ServerLifecycleTest {
   private static final Shutdown NOW = new Shutdown(null, true, false);
   private static final Shutdown FORCED = new Shutdown(null, false, true);
-  private static final String GOES_ON = "Errors trying to SHUTDOWN. Check logs.";
+  private static final String SHUTDOWN_FAILED = "Errors trying to SHUTDOWN. Check logs.";
 
   private final DatasetFixture fixture = new DatasetFixture();
   private final AttachedReplicas replicas = new AttachedReplicas();
   private final Client replica = fixture.dataset.newObeyedClient(7);
 
   private final Loading loading = new Loading();
-  private final List<String> told = new ArrayList<>();
+  private final List<String> errors = new ArrayList<>();
   private long nowMillis = 1_000_000;
   private long streamEnd = 100;
   private boolean logComplete = true;
@@ -134,12 +134,12 @@ class ServerLifecycleTest {
   }
 
   private void shutdown(Shutdown how) {
-    lifecycle.shutdown(how, told::add);
+    lifecycle.shutdown(how, errors::add);
     lifecycle.endOfRound();
   }
 
   @Test
-  void shouldWaitUntilEveryReplicaHasAcknowledgedAll() {
+  void shouldWaitUntilAllReplicasHaveCaughtUp() {
     replicas.attach(fixture.dataset.newObeyedClient(8), 100);
     replicas.attach(replica, 60);
     shutdown(Shutdown.DEFAULT);
@@ -154,21 +154,21 @@ class ServerLifecycleTest {
     replicas.acknowledge(replica, 100);
     lifecycle.endOfRound();
     assertThat(ends).isOne();
-    assertThat(told).isEmpty();
+    assertThat(errors).isEmpty();
   }
 
   @Test
-  void shouldCheckTheAofAndStayIfItCouldNotBeRepaired() throws ConfigException {
+  void shouldCheckTheAofAndKeepRunningIfItCannotBeRepaired() throws ConfigException {
     set("appendonly", "yes");
     isChecking = true;
     shutdown(Shutdown.DEFAULT);
-    assertThat(told).isEmpty();
+    assertThat(errors).isEmpty();
 
     isChecking = false;
     needsRepair = true;
     lifecycle.endOfRound();
     assertThat(ends).isZero();
-    assertThat(told).containsExactly(GOES_ON);
+    assertThat(errors).containsExactly(SHUTDOWN_FAILED);
 
     shutdown(new Shutdown(true, false, false));
     endSave(Result.DONE);
@@ -176,7 +176,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldWaitUntilTheLogHoldsWhatIsInNoStream() throws ConfigException {
+  void shouldWaitForAPendingAofBase() throws ConfigException {
     set("appendonly", "yes");
     baseAwaited = true;
     shutdown(Shutdown.DEFAULT);
@@ -188,7 +188,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void eachLossOfTheAofShouldGiveExitStatusOneAndACauseOfItsOwn() {
+  void eachKindOfAofLossShouldExitWithStatusOneAndADistinctCause() {
     shutdown(FORCED);
     List<Exit> exits =
         EnumSet.complementOf(EnumSet.of(AofLoss.NONE)).stream().map(lifecycle::exitAfter).toList();
@@ -210,7 +210,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldNotWaitForReplicasWhenToldNotTo() {
+  void shouldNotWaitForReplicasOnShutdownNow() {
     replicas.attach(replica, 60);
     shutdown(NOW);
     assertThat(ends).isOne();
@@ -219,7 +219,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldNotWaitForReplicasWithoutATimeout() throws ConfigException {
+  void shouldNotWaitForReplicasWhenTheTimeoutIsZero() throws ConfigException {
     replicas.attach(replica, 60);
     set("shutdown-timeout", "0");
     shutdown(Shutdown.DEFAULT);
@@ -227,7 +227,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldEndWhenTheDatasetIsSaved() throws ConfigException {
+  void shouldExitOnceTheDatasetIsSaved() throws ConfigException {
     set("save", "900 1");
     shutdown(Shutdown.DEFAULT);
     lifecycle.endOfRound();
@@ -238,7 +238,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldSaveOnlyOnDemandWhatTheLogHolds() throws ConfigException {
+  void shouldSkipTheFinalSaveByDefaultWhenAofIsEnabled() throws ConfigException {
     set("save", "900 1");
     set("appendonly", "yes");
     shutdown(Shutdown.DEFAULT);
@@ -287,7 +287,7 @@ class ServerLifecycleTest {
     assertThat(savesStarted).isEqualTo(2);
     endSave(Result.DONE);
     assertThat(ends).isOne();
-    assertThat(told).isEmpty();
+    assertThat(errors).isEmpty();
   }
 
   @Test
@@ -301,7 +301,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void aLaterRequestShouldCutTheWaitAndTheSaveShort() throws ConfigException {
+  void aLaterRequestShouldBeAbleToSkipTheReplicaWaitAndTheSave() throws ConfigException {
     set("save", "900 1");
     replicas.attach(replica, 60);
     shutdown(Shutdown.DEFAULT);
@@ -316,7 +316,7 @@ class ServerLifecycleTest {
   @Test
   void shouldStartNoSaveDuringAScript() throws ConfigException {
     set("save", "900 1");
-    lifecycle.shutdown(Shutdown.DEFAULT, told::add);
+    lifecycle.shutdown(Shutdown.DEFAULT, errors::add);
     lifecycle.duringScript();
     assertThat(savesStarted).isZero();
     assertThat(ends).isZero();
@@ -325,14 +325,14 @@ class ServerLifecycleTest {
   @Test
   void shouldStopWaitingForReplicasDuringAScriptToo() {
     replicas.attach(replica, 60);
-    lifecycle.shutdown(Shutdown.DEFAULT, told::add);
+    lifecycle.shutdown(Shutdown.DEFAULT, errors::add);
     nowMillis += 10_000;
     lifecycle.duringScript();
     assertThat(ends).isOne();
   }
 
   @Test
-  void shouldGoOnWhenTheDatasetCannotBeSaved() throws ConfigException {
+  void shouldKeepRunningWhenTheFinalSaveFails() throws ConfigException {
     set("save", "900 1");
     replicas.attach(replica, 60);
     shutdown(Shutdown.DEFAULT);
@@ -342,7 +342,7 @@ class ServerLifecycleTest {
     assertThat(fixture.clients.pauses().holdsWrites()).isTrue();
     endSave(Result.FAILED);
     assertThat(ends).isZero();
-    assertThat(told).containsExactly(GOES_ON, GOES_ON);
+    assertThat(errors).containsExactly(SHUTDOWN_FAILED, SHUTDOWN_FAILED);
     assertThat(fixture.clients.pauses().holdsWrites()).isFalse();
     assertThat(lifecycle.remainingMillis()).isEqualTo(-1);
 
@@ -352,11 +352,11 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldGoOnWhenItIsAbortedWhileItWaitsForReplicas() {
+  void shouldKeepRunningIfAbortedWhileWaitingForReplicas() {
     replicas.attach(replica, 60);
     shutdown(Shutdown.DEFAULT);
     assertThat(lifecycle.abortShutdown()).isTrue();
-    assertThat(told).containsExactly(GOES_ON);
+    assertThat(errors).containsExactly(SHUTDOWN_FAILED);
     assertThat(fixture.clients.pauses().holdsWrites()).isFalse();
 
     replicas.acknowledge(replica, 100);
@@ -367,7 +367,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void aSaveOfAnAbortedShutdownShouldEndNothing() throws ConfigException {
+  void shouldNotExitWhenTheSaveOfAnAbortedShutdownCompletes() throws ConfigException {
     set("save", "900 1");
     shutdown(Shutdown.DEFAULT);
     assertThat(lifecycle.abortShutdown()).isTrue();
@@ -379,30 +379,30 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldNotEndBeforeTheLogHoldsTheDataset() throws ConfigException {
+  void shouldRefuseToExitWhileTheAofIsIncomplete() throws ConfigException {
     set("appendonly", "yes");
     logComplete = false;
     shutdown(Shutdown.DEFAULT);
     assertThat(ends).isZero();
-    assertThat(told).containsExactly(GOES_ON);
+    assertThat(errors).containsExactly(SHUTDOWN_FAILED);
     shutdown(FORCED);
     assertThat(ends).isOne();
   }
 
   @Test
-  void shouldNotEndWhileAFullDiskKeepsWritesOutOfTheLog() throws ConfigException {
+  void shouldRefuseToExitWhileAFullDiskBlocksAofWrites() throws ConfigException {
     set("appendonly", "yes");
     unwritableBytes = 1;
     shutdown(Shutdown.DEFAULT);
     assertThat(ends).isZero();
-    assertThat(told).containsExactly(GOES_ON);
+    assertThat(errors).containsExactly(SHUTDOWN_FAILED);
     unwritableBytes = 0;
     shutdown(Shutdown.DEFAULT);
     assertThat(ends).isOne();
   }
 
   @Test
-  void shouldDiscardUnwritableWritesWhenToldNotToSave() throws ConfigException {
+  void shouldDiscardUnwritableAofDataOnShutdownNosave() throws ConfigException {
     set("appendonly", "yes");
     unwritableBytes = 1;
     shutdown(new Shutdown(false, false, false));
@@ -410,7 +410,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldNotSaveADatasetThatIsLoadedInPart() throws ConfigException {
+  void shouldNotSaveAPartiallyLoadedDataset() throws ConfigException {
     set("save", "900 1");
     loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);
     shutdown(Shutdown.DEFAULT);
@@ -419,10 +419,10 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldWaitForTheReplicasAgainAfterAScriptThatItWaitedFor() throws ConfigException {
+  void shouldWaitForReplicasAgainAfterARunningScriptFinishes() throws ConfigException {
     set("save", "900 1");
     replicas.attach(replica, 100);
-    lifecycle.shutdown(Shutdown.DEFAULT, told::add);
+    lifecycle.shutdown(Shutdown.DEFAULT, errors::add);
     lifecycle.duringScript();
     nowMillis += 60_000;
     streamEnd = 150;
@@ -449,7 +449,7 @@ class ServerLifecycleTest {
     set("appendonly", "yes");
     logFailed = true;
     shutdown(Shutdown.DEFAULT);
-    assertThat(told).containsExactly(GOES_ON);
+    assertThat(errors).containsExactly(SHUTDOWN_FAILED);
 
     unwritableBytes = 1;
     shutdown(new Shutdown(true, false, false));

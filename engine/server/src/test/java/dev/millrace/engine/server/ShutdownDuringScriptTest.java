@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("server")
 class ShutdownDuringScriptTest {
   @Test
-  void aSignalShouldNeverSaveAPartOfAScript() throws Exception {
+  void aSignalShouldNeverSaveAScriptsPartialWrites() throws Exception {
     try (LiveServer server = withSlowScripts("no")) {
       runEndlessly(server, "redis.call('SET', 'k', 'half')");
       server.terminate();
@@ -37,7 +37,7 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @CsvSource({"no, GET", "yes, DEL"})
-  void aSignalShouldEndAScriptIfNothingOfItWouldBeSaved(String appendonly, String command)
+  void aSignalShouldAbortAScriptIfNoneOfItsWritesWouldBePersisted(String appendonly, String command)
       throws Exception {
     try (LiveServer server =
         LiveServer.start(
@@ -53,7 +53,7 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @CsvSource({"'', BGREWRITEAOF", "'MULTI\r\nSET k first\r\n', 'APPEND k last\r\nEXEC'"})
-  void nothingThatFollowsAnAbandonedScriptShouldBeKeptOrAcknowledged(String before, String after)
+  void shouldNotPersistOrAcknowledgeCommandsAfterAnAbortedScript(String before, String after)
       throws Exception {
     try (LiveServer server = LiveServer.start("--busy-reply-threshold", "10")) {
       server.client().text("SET", "k", "before");
@@ -73,7 +73,7 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
-  void aShutdownShouldKeepNoPartOfATransactionWhoseScriptHasNotWritten(String appendonly)
+  void shouldNotPersistAPartialTransactionStuckInAReadOnlyScript(String appendonly)
       throws Exception {
     try (LiveServer server = withSlowScripts(appendonly)) {
       RespClient caller = server.connect();
@@ -96,7 +96,7 @@ class ShutdownDuringScriptTest {
   }
 
   @Test
-  void aScriptThatCatchesItsKillShouldNotWriteAfterIt() throws Exception {
+  void aScriptShouldNotWriteAfterCatchingTheKillError() throws Exception {
     try (LiveServer server = withSlowScripts("no")) {
       runEndlessly(server, "pcall(function() while true do end end) redis.call('DEL', 'k')");
       server.terminate();

@@ -32,7 +32,7 @@ class ShutdownTest {
 
   @Test
   @Simulated
-  void shouldEndOnceTheReplicaHasAcknowledgedAllWhileWritesAreHeldBack() {
+  void shouldPauseWritesAndExitOnceTheReplicaHasCaughtUp() {
     SimulatedServer master = SimulatedServer.start("shutdown-timeout 300", "save ''");
     RespClient replica = laggingReplica(master, master::connect);
     RespClient ending = master.connect();
@@ -54,7 +54,7 @@ class ShutdownTest {
   }
 
   @Test
-  void shouldWaitForTheReplicaWhenASignalTellsItToEndAndThenSave() throws Exception {
+  void shouldWaitForTheReplicaAndThenSaveOnSigterm() throws Exception {
     try (LiveServer master =
         LiveServer.start("--shutdown-timeout", "300", "--save", "900 1", "--appendonly", "no")) {
       RespClient replica = laggingReplica(master, master::connect);
@@ -69,7 +69,7 @@ class ShutdownTest {
 
   @Test
   @Simulated
-  void shouldEndWithoutTheReplicaWhenTheTimeIsOver() {
+  void shouldExitAfterTheTimeoutDespiteALaggingReplica() {
     SimulatedServer master = SimulatedServer.start("shutdown-timeout 1", "save ''");
     laggingReplica(master, master::connect);
     master.connect().send("SHUTDOWN");
@@ -80,7 +80,7 @@ class ShutdownTest {
 
   @Test
   @Simulated
-  void aPausedReplicaShouldEndThoughItsMasterGoesOnWriting() {
+  void aPausedReplicaShouldExitWhileItsMasterKeepsWriting() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start(master.replicaOf());
     eventually(() -> replica.client().text("INFO").contains("master_link_status:up"));
@@ -150,7 +150,7 @@ class ShutdownTest {
   }
 
   @Test
-  void aForcedShutdownShouldNameAnAofFileThatIsGone() throws Exception {
+  void aForcedShutdownShouldReportAMissingAofFile() throws Exception {
     try (LiveServer server = LiveServer.start("--appendfsync", "always")) {
       server.client().text("SET", "k", "v");
       // Otherwise the background check would repair the AOF.
@@ -190,7 +190,7 @@ class ShutdownTest {
 
   @Test
   @Simulated
-  void shouldNotWaitWhenToldNow() {
+  void shouldNotWaitOnShutdownNow() {
     SimulatedServer master = SimulatedServer.start("shutdown-timeout 300", "save ''");
     laggingReplica(master, master::connect);
     master.connect().send("SHUTDOWN", "NOW");
@@ -200,7 +200,7 @@ class ShutdownTest {
 
   @Test
   @Simulated
-  void shouldGoOnWhenTheShutdownIsAborted() {
+  void shouldKeepRunningWhenTheShutdownIsAborted() {
     SimulatedServer master = SimulatedServer.start("shutdown-timeout 300", "save ''");
     laggingReplica(master, master::connect);
     RespClient one = master.connect();
@@ -221,7 +221,7 @@ class ShutdownTest {
   }
 
   @Test
-  void shouldTakeBackWhatASignalAskedFor() throws Exception {
+  void shouldAbortAShutdownStartedByASignal() throws Exception {
     try (LiveServer master = LiveServer.start("--shutdown-timeout", "300", "--save", "")) {
       laggingReplica(master, master::connect);
       master.terminate();
@@ -234,7 +234,7 @@ class ShutdownTest {
   }
 
   @Test
-  void shouldGoOnWhenASignalTellsItToEndAndItsDatasetCannotBeSaved() throws Exception {
+  void shouldKeepRunningAfterSigtermIfTheSaveFails() throws Exception {
     try (LiveServer server = LiveServer.start("--save", "900 1", "--appendonly", "no")) {
       server.client().text("SET", "k", "1");
       // The save fails, because a file cannot replace a directory.
@@ -253,7 +253,7 @@ class ShutdownTest {
   }
 
   @Test
-  void shouldEndAtOnceWhenItIsInterruptedTwice() throws Exception {
+  void shouldExitImmediatelyOnASecondSigint() throws Exception {
     try (LiveServer master = LiveServer.start("--shutdown-timeout", "300", "--save", "")) {
       laggingReplica(master, master::connect);
       Signals.interrupt(master.processId());
@@ -266,7 +266,7 @@ class ShutdownTest {
 
   @Test
   @Timeout(120)
-  void shouldNotMindAClosedTerminalAndEndInOrderWhenToldToWhileItLoads() throws Exception {
+  void shouldIgnoreSighupAndExitCleanlyOnSigtermWhileLoading() throws Exception {
     try (LiveServer server = LiveServer.start("--appendonly", "no", "--save", "3600 1")) {
       server.client().text("DEBUG", "POPULATE", "2000");
       Signals.hangUp(server.processId());
@@ -298,7 +298,7 @@ class ShutdownTest {
   }
 
   @Test
-  void shouldKeepItsLedgerWhenItIsToldToEndInItsFirstMoment() throws Exception {
+  void shouldKeepTheLedgerWhenStoppedRightAfterStartup() throws Exception {
     try (LiveServer server = LiveServer.start()) {
       server.client().text("SET", "k", "1");
       String id = server.infoField("replication", "master_replid");

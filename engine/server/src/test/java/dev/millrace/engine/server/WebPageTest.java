@@ -21,7 +21,7 @@ class WebPageTest {
   @TempDir Path directory;
 
   @Test
-  void shouldEndAConnectionThatSpeaksHttpBeforeItsBodyRuns() {
+  void shouldCloseAnHttpConnectionWithoutExecutingTheBody() {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no")) {
       for (String head : new String[] {"POST / HTTP/1.1\r\n", "PUT / HTTP/1.1\r\nHost: x\r\n"}) {
         try (RespClient browser = RespClient.connect(server.port())) {

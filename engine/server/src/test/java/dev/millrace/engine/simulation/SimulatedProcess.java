@@ -31,7 +31,7 @@ public abstract class SimulatedProcess {
   private final ArrayDeque<Runnable> due = new ArrayDeque<>();
   private boolean runs;
   private boolean stopped;
-  private int life;
+  private int incarnation;
   private long clockAhead;
   private double clockDrift;
 
@@ -78,7 +78,7 @@ public abstract class SimulatedProcess {
   public final void start() {
     if (!runs) {
       runs = true;
-      life++;
+      incarnation++;
       around.tell(this, "starts");
       run(this::begin);
     }
@@ -88,7 +88,7 @@ public abstract class SimulatedProcess {
   public final void kill() {
     runs = false;
     stopped = false;
-    life++;
+    incarnation++;
     received.clear();
     due.clear();
     ended();
@@ -116,9 +116,9 @@ public abstract class SimulatedProcess {
     work.addAll(timersFirst ? received : due);
     received.clear();
     due.clear();
-    int now = life;
+    int now = incarnation;
     for (Runnable each : work) {
-      if (life == now) {
+      if (incarnation == now) {
         run(each);
       }
     }
@@ -135,11 +135,11 @@ public abstract class SimulatedProcess {
 
   /** Schedules work, which is dropped if the process is killed first. */
   public final void after(long millis, Runnable work) {
-    int now = life;
+    int now = incarnation;
     around.timeline.after(
         millis,
         () -> {
-          if (life != now) {
+          if (incarnation != now) {
             return;
           }
           if (stopped) {

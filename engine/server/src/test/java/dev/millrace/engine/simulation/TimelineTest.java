@@ -16,7 +16,7 @@ class TimelineTest {
   }
 
   @Test
-  void shouldDoThingsByTheirTimeAndThenByTheOrderInWhichTheyWerePlanned() {
+  void shouldRunEventsByTimeAndThenInSchedulingOrder() {
     plan(20, "third");
     plan(10, "first");
     plan(10, "second");
@@ -29,7 +29,7 @@ class TimelineTest {
   }
 
   @Test
-  void shouldStopWhenWhatIsWaitedForHasCome() {
+  void shouldStopOnceTheConditionHolds() {
     plan(10, "this");
     plan(20, "that");
     assertThat(timeline.passUntil(() -> done.size() == 1, 100)).isTrue();
@@ -52,7 +52,7 @@ class TimelineTest {
   }
 
   @Test
-  void shouldGoOnForHours() {
+  void shouldKeepSchedulingCorrectlyOverSeveralHours() {
     for (int hour = 1; hour <= 3; hour++) {
       timeline.pass(3_599_000);
       plan(1000, "bell");

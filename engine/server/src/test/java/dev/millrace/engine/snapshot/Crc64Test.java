@@ -30,7 +30,7 @@ class Crc64Test {
   }
 
   @Test
-  void shouldAgreeWithTheBitwiseDefinitionOffHeapWhereverAPartEnds() {
+  void shouldMatchTheBitwiseDefinitionOffHeapAtEverySplitPosition() {
     byte[] bytes = Bytes.noise(new java.util.SplittableRandom(66), 4200);
     long whole = bitwise(bytes, 0, bytes.length);
     try (Bytes memory = Bytes.of(bytes)) {
@@ -44,7 +44,7 @@ class Crc64Test {
   }
 
   @Test
-  void shouldContinueWhereAPartEnded() {
+  void shouldSupportIncrementalUpdates() {
     byte[] bytes = Bytes.noise(new java.util.SplittableRandom(65), 1000);
     long whole = Crc64.update(0, MemorySegment.ofArray(bytes), 0, bytes.length);
     for (int cut = 0; cut <= bytes.length; cut += 7) {

@@ -8,7 +8,7 @@ final class Damage {
   /** Iterations per fuzz test. Use {@code -Dmillrace.fuzz.cycles=1000000} for a long run. */
   static final int CYCLES = Integer.getInteger("millrace.fuzz.cycles", 8_000);
 
-  private static final int[] TELLING = {
+  private static final int[] INTERESTING_BYTES = {
     0, 1, 0x3f, 0x40, 0x7f, 0x80, 0x81, 0xc0, 0xc1, 0xc2, 0xc3, 0xc4, 0xf4, 0xf5, 0xf7, 0xf8, 0xf9,
     0xfa, 0xfb, 0xfc, 0xfd, 0xfe, 0xff
   };
@@ -32,7 +32,7 @@ final class Damage {
     int at = random.nextInt(bytes.length);
     switch (random.nextInt(6)) {
       case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(8));
-      case 1 -> bytes[at] = (byte) TELLING[random.nextInt(TELLING.length)];
+      case 1 -> bytes[at] = (byte) INTERESTING_BYTES[random.nextInt(INTERESTING_BYTES.length)];
       case 2 -> bytes[at] = (byte) random.nextInt();
       case 3 -> {
         return Arrays.copyOf(bytes, at);

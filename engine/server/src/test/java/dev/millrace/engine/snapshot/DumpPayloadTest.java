@@ -31,7 +31,7 @@ class DumpPayloadTest {
   }
 
   @Test
-  void shouldBeRestoredByRedisAndRestoreWhatRedisDumps() {
+  void shouldExchangeDumpPayloadsWithRedisInBothDirections() {
     long seed = 81;
     SplittableRandom random = new SplittableRandom(seed);
     try (RealRedis redis = RealRedis.start()) {
@@ -82,7 +82,7 @@ class DumpPayloadTest {
   }
 
   @Test
-  void shouldRefuseWhatRedisRefusesForTheSameReason() {
+  void shouldRejectBadPayloadsWithTheSameErrorsAsRedis() {
     byte[] good = encode("some value that is whole".getBytes(StandardCharsets.US_ASCII), true);
     byte[] flipped = good.clone();
     flipped[3] ^= 1;
@@ -122,7 +122,7 @@ class DumpPayloadTest {
   }
 
   @Test
-  void shouldSurviveAnyDamageUnderACorrectChecksum() {
+  void shouldSurviveCorruptPayloadsWithAValidChecksum() {
     long seed = 82;
     SplittableRandom random = new SplittableRandom(seed);
     int sound = 0;
@@ -144,7 +144,7 @@ class DumpPayloadTest {
   }
 
   @Test
-  void shouldNoticeEveryFlippedBit() {
+  void shouldDetectEveryFlippedBit() {
     byte[] good = encode(Bytes.text(new SplittableRandom(83), 90), true);
     for (int bit = 0; bit < good.length * 8; bit++) {
       byte[] damaged = good.clone();

@@ -48,7 +48,7 @@ class KeyspaceSnapshotTest {
   }
 
   @Test
-  void shouldHoldTheDatasetOfTheCutWhateverHappensMeanwhile() throws Exception {
+  void shouldCaptureAPointInTimeDatasetDespiteConcurrentWrites() throws Exception {
     Map<String, String> cut = new HashMap<>();
     for (int i = 0; i < 5000; i++) {
       int database = random.nextInt(DATABASES);
@@ -85,7 +85,7 @@ class KeyspaceSnapshotTest {
   }
 
   @Test
-  void shouldCarryValuesOfManyPartsWhateverTheirSizes() throws Exception {
+  void shouldRoundTripMultiPartValuesOfAnySize() throws Exception {
     source.register(SampleType.TYPE, new SampleType());
     target.register(SampleType.TYPE, new SampleType());
     Map<String, String> cut = new HashMap<>();
@@ -108,7 +108,7 @@ class KeyspaceSnapshotTest {
   }
 
   @Test
-  void l7_shouldTakeOneValueOfManyPartsBeyondTheHardBoundAndNoOther() throws Exception {
+  void l7_shouldSaveASingleMultiPartValueLargerThanTheHardLimit() throws Exception {
     source.register(SampleType.TYPE, new SampleType());
     target.register(SampleType.TYPE, new SampleType());
     long large = SampleType.put(source.database(0), bytes("large"), 4000, 1, -1);
@@ -133,7 +133,7 @@ class KeyspaceSnapshotTest {
   }
 
   @Test
-  void shouldLeaveOutExpiredKeysUnlessToldToKeepThem() throws Exception {
+  void shouldSkipExpiredKeysOnLoadUnlessKeepExpiredIsSet() throws Exception {
     set(source, 0, "past", bytes("v"), NOW - 1);
     set(source, 0, "number past", bytes("12"), NOW - 1);
     set(source, 0, "future", bytes("v"), NOW + 1);
@@ -146,7 +146,7 @@ class KeyspaceSnapshotTest {
   }
 
   @Test
-  void shouldCarryIdleTimesAndCounters() throws Exception {
+  void shouldPreserveLruIdleTimesAndLfuCounters() throws Exception {
     source.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
     target.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
     source.inspection().setIdleSeconds(set(source, 0, "k", bytes("v"), -1), 1234);

@@ -116,7 +116,7 @@ class LargeValuesSnapshotTest {
   @TempDir private Path directory;
 
   @Test
-  void shouldHaveLargeValuesAsTheyWereAtTheCut() throws Exception {
+  void shouldSaveLargeValuesAsOfTheSnapshotPoint() throws Exception {
     long seed = Long.getLong("millrace.seed", 1);
     System.out.println("seed " + seed);
     SplittableRandom random = new SplittableRandom(seed);
@@ -140,7 +140,7 @@ class LargeValuesSnapshotTest {
 
   @RepeatedTest(3)
   @Tag("long")
-  void shouldHaveLargeValuesThatAreDeletedMeanwhile(RepetitionInfo repetition) throws Exception {
+  void shouldSaveLargeValuesThatAreDeletedDuringTheSnapshot(RepetitionInfo repetition) throws Exception {
     long seed =
         Long.getLong("millrace.seed", System.nanoTime()) + repetition.getCurrentRepetition();
     System.out.println("seed " + seed);

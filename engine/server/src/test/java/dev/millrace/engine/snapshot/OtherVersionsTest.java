@@ -54,7 +54,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldReadHashesWhoseFieldsExpireInEveryForm() throws IOException {
+  void shouldReadEveryEncodingOfHashFieldExpiry() throws IOException {
     Rdb early = new Rdb(12).octets(22).string("early").octets(2);
     early.octets(0x81).int64(Long.reverseBytes(LATER)).string("a").string("1");
     early.octets(0).string("b").string("2");
@@ -70,7 +70,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldReadHashesByATemplate() throws IOException {
+  void shouldReadTemplateEncodedHashes() throws IOException {
     Rdb rdb = new Rdb(15).octets(242, 7, 2).string("a").string("b");
     rdb.octets(30).string("packed").listpack(7, "one", 2);
     rdb.octets(32).string("apart").octets(7).string("one").string("2");
@@ -110,7 +110,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldPassOverWhatItHasNoUseFor() throws IOException {
+  void shouldSkipUnusedMetadataOpcodes() throws IOException {
     Rdb redis = new Rdb(15).octets(243, 1, 'm', 'e', 't', 'a', 2, 5, 5).string("xy").octets(0);
     load(redis.octets(0).string("k").string("with metadata"));
     assertThat(ask("GET k")).isEqualTo("with metadata");
@@ -130,7 +130,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldNameAModuleTypeAndItsKey() {
+  void shouldReportTheTypeAndKeyOfAnUnsupportedModuleValue() {
     assertThatThrownBy(
             () -> load(new Rdb(12).octets(7).string("doc").octets(moduleValue("ReJSON-RL"))))
         .hasMessageStartingWith(
@@ -158,7 +158,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldNameVersionAndTypeOfWhatItDoesNotKnow() {
+  void shouldReportTheTypeAndRdbVersionOfAnUnknownValue() {
     assertThatThrownBy(() -> load(new Rdb(14).octets(28).string("k").octets(0, 0)))
         .hasMessageContaining("unsupported value type")
         .hasMessageContaining("(sparse array, type 28) of RDB version 14");
@@ -182,7 +182,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldRestoreWhatTheseVersionsDump() {
+  void shouldRestoreDumpPayloadsFromValkeyAndNewerRedis() {
     Rdb valkey = new Rdb(80).octets(22, 2).string("a").string("1").int64(LATER);
     valkey.string("b").string("2").int64(-1);
     assertThat(runner.wire("RESTORE", "v", "0", payload(valkey, 80))).isEqualTo("+OK\r\n");

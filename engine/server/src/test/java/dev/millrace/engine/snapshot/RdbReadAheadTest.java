@@ -33,7 +33,7 @@ class RdbReadAheadTest {
   private static final String PADDING = "p".repeat(20);
 
   @Test
-  void shouldEndAsAReaderAloneDoesWhateverIsCorrupt() throws Exception {
+  void shouldMatchThePlainReaderOnCorruptInput() throws Exception {
     SplittableRandom random = new SplittableRandom(1);
     byte[] file = sample(random, 12, 300);
     int refused = 0;
@@ -51,7 +51,7 @@ class RdbReadAheadTest {
   }
 
   @Test
-  void shouldLeaveToTheReaderWhatDoesNotFitAChunk() throws IOException {
+  void shouldFallBackToTheReaderForDataThatExceedsAChunk() throws IOException {
     Map<String, byte[]> keys = new LinkedHashMap<>();
     SplittableRandom random = new SplittableRandom(2);
     for (int i = 0; i < 40; i++) {
@@ -68,7 +68,7 @@ class RdbReadAheadTest {
   }
 
   @Test
-  void shouldThrowWhatTheSourceThrowsUnlessTheBytesBeforeItAreCorrupt() {
+  void shouldPropagateIoErrorsUnlessEarlierBytesAreCorrupt() {
     byte[] half = Arrays.copyOf(sample(new SplittableRandom(3), 50, 300), 1000);
     IOException broken = new IOException("connection reset");
     assertThatThrownBy(() -> RdbImage.readAhead(new Pieces(half, 400, broken))).isSameAs(broken);
@@ -102,7 +102,7 @@ class RdbReadAheadTest {
   }
 
   @Test
-  void shouldHaveExpandedAStringThatBeganInTheChunkBefore() throws IOException {
+  void shouldDecompressAStringThatSpansTwoChunks() throws IOException {
     Rdb rdb = new Rdb(10).octets(0).string(PADDING);
     int offset = rdb.bytes().length;
     // The length byte of the string is read as the start of a literal of 31 bytes.

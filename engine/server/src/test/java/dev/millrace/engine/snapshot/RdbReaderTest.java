@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("server")
 class RdbReaderTest {
   @Test
-  void shouldReadTheSameFromAnyPiecesInAnyBuffer() throws IOException {
+  void shouldReadIdenticallyForAnyReadSizeAndBufferSize() throws IOException {
     byte[] file = sample(91);
     RdbImage whole = RdbImage.read(file);
     for (int piece : new int[] {1, 2, 3, 7, 64, 1000}) {
@@ -56,7 +56,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldPassOverModuleDataSlotsAndUnknownAuxFields() throws IOException {
+  void shouldSkipModuleDataSlotInfoAndUnknownAuxFields() throws IOException {
     Rdb rdb = new Rdb(12).octets(250).string("never-heard-of").string("x");
     rdb.octets(247).octets(0x81, 0xff, 1, 2, 3, 4, 5, 6, 7).octets(2, 2);
     rdb.octets(1, 0x81, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff);
@@ -71,7 +71,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldReadTheSameFromAnotherThreadHoweverItsReadsAreSplit() throws IOException {
+  void shouldReadIdenticallyWithReadAheadForAnyReadSize() throws IOException {
     byte[] file = sample(94, 40, 300_000);
     RdbImage whole = RdbImage.read(new ByteArrayInputStream(file), 4096);
     for (int piece : new int[] {1 << 20, 100_000, 4099, 61}) {
@@ -83,7 +83,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldStopTheThreadThatReadsAheadWhenTheReadingEnds() throws IOException {
+  void shouldStopTheReadAheadThreadOnClose() throws IOException {
     byte[] file = sample(95, 40, 300_000);
     long[] told = new long[1];
     try (RdbReadAhead ahead =
@@ -102,7 +102,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldGiveBackTheBytesThatFollow() throws IOException {
+  void shouldReturnTheBytesAfterTheRdb() throws IOException {
     byte[] file = sample(92);
     ByteArrayOutputStream both = new ByteArrayOutputStream();
     both.writeBytes(file);
@@ -120,7 +120,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldNameTypeKeyAndOffsetOfAValueItCannotHold() throws Exception {
+  void shouldReportTypeKeyAndOffsetOfAnUnsupportedValue() throws Exception {
     try (RealRedis redis = RealRedis.start()) {
       redis.client().text("RPUSH", "some\nlist", "a");
       redis.client().text("SAVE");
@@ -136,7 +136,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldSayWhatIsWrongAndWhere() {
+  void shouldReportTheReasonAndOffsetOfFormatErrors() {
     assertRefused("REDIX0010".getBytes(StandardCharsets.US_ASCII), 4, "not an RDB");
     assertRefused("REDIS00x0".getBytes(StandardCharsets.US_ASCII), 7, "not a number");
     assertRefused("REDIS0080".getBytes(StandardCharsets.US_ASCII), 5, "RDB version 80");
@@ -163,7 +163,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldNotAllocateWhatALengthOnlyPromises() {
+  void shouldNotPreallocateADeclaredLength() {
     long mapped = Pages.mappedBytes();
     byte[] promises = new Rdb(10).octets(0).string("k").octets(0x80, 0x70, 0, 0, 0, 'v').bytes();
     InputStream source =
@@ -181,7 +181,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldVerifyTheChecksumUnlessItIsZeroOrNotWanted() throws IOException {
+  void shouldVerifyTheChecksumUnlessItIsZeroOrDisabled() throws IOException {
     byte[] file = sample(93);
     for (int bit = 0; bit < 64; bit++) {
       byte[] damaged = file.clone();
@@ -202,7 +202,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldRefuseEveryPrefix() {
+  void shouldRejectATruncatedFile() {
     byte[] file = sample(94);
     for (int length = 0; length < file.length; length += length < 400 ? 1 : 97) {
       byte[] prefix = Arrays.copyOf(file, length);
@@ -211,7 +211,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldAnswerAnyDamageWithAFormatException() {
+  void shouldThrowOnlyFormatExceptionsForCorruptInput() {
     long seed = 95;
     SplittableRandom random = new SplittableRandom(seed);
     byte[] file = sample(seed, 8, 120);
@@ -235,7 +235,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldPassOnWhatTheSourceThrows() {
+  void shouldPropagateIoErrorsFromTheSource() {
     IOException broken = new IOException("connection reset");
     InputStream source =
         new InputStream() {

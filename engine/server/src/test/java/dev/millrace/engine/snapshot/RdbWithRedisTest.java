@@ -30,7 +30,7 @@ class RdbWithRedisTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void shouldWriteWhatRedisLoadsKeyForKey(boolean compress) throws Exception {
+  void shouldWriteAnRdbThatRedisLoadsIdentically(boolean compress) throws Exception {
     long seed = compress ? 71 : 72;
     SplittableRandom random = new SplittableRandom(seed);
     Map<String, byte[]> keys = new LinkedHashMap<>();

@@ -31,7 +31,7 @@ class RestoreFuzzTest {
   /** Payloads larger than this are chosen less often, because they are slower to test. */
   private static final int LARGE = 1_000;
 
-  private static final int LARGE_SELDOM = 8;
+  private static final int LARGE_ONE_IN = 8;
 
   private static final int FREE_BYTES = 256 << 10;
 
@@ -117,7 +117,7 @@ class RestoreFuzzTest {
 
   @Test
   @Timeout(unit = java.util.concurrent.TimeUnit.HOURS, value = 12)
-  void shouldSurviveDamagedPayloadsOfEveryTypeUnderCorrectChecksums() {
+  void shouldSurviveCorruptPayloadsOfEveryTypeWithValidChecksums() {
     List<byte[]> corpus = corpus();
     List<byte[]> payloads = new ArrayList<>();
     try (CommandRunner runner = new CommandRunner(SEED)) {
@@ -139,7 +139,7 @@ class RestoreFuzzTest {
           empty(runner);
         }
         byte[] body = payloads.get(random.nextInt(payloads.size()));
-        if (body.length > LARGE && random.nextInt(LARGE_SELDOM) != 0) {
+        if (body.length > LARGE && random.nextInt(LARGE_ONE_IN) != 0) {
           body = payloads.get(random.nextInt(payloads.size()));
         }
         byte[] damaged = OldPayloads.sum(Damage.some(random, body), 1 + random.nextInt(12));

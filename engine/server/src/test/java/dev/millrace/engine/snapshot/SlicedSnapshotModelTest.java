@@ -53,7 +53,7 @@ class SlicedSnapshotModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldHoldTheDatasetAsItWasAtTheCut(long seed) throws Exception {
+  void shouldSaveTheDatasetAsOfTheSnapshotPoint(long seed) throws Exception {
     try (Run run = new Run(seed, true)) {
       for (int round = 0; round < ROUNDS; round++) {
         run.refill();
@@ -71,8 +71,8 @@ class SlicedSnapshotModelTest {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("moreSeeds")
-  void shouldHoldTheDatasetAsItWasAtTheCutWithMoreSeeds(long seed) throws Exception {
-    shouldHoldTheDatasetAsItWasAtTheCut(seed);
+  void shouldSaveTheDatasetAsOfTheSnapshotPointWithMoreSeeds(long seed) throws Exception {
+    shouldSaveTheDatasetAsOfTheSnapshotPoint(seed);
   }
 
   static LongStream moreSeeds() {

@@ -45,7 +45,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void shouldWriteTheEntriesItIsGivenWhateverTheirSizes() throws Exception {
+  void shouldWriteEntriesOfAllSizes() throws Exception {
     long seed = 101;
     SplittableRandom random = new SplittableRandom(seed);
     Map<String, String> expected = new HashMap<>();
@@ -106,7 +106,7 @@ class SnapshotFileTest {
 
   @Test
   @Tag("long")
-  void shouldWriteNoFasterThanItMay() throws Exception {
+  void shouldRespectTheRateLimit() throws Exception {
     SnapshotChannel channel = start(SnapshotStore.FILES, atMost(1 << 20));
     byte[] value = Bytes.noise(new SplittableRandom(106), 10_000);
     for (int i = 0; i < 60; i++) {
@@ -122,7 +122,7 @@ class SnapshotFileTest {
 
   @Test
   @Tag("long")
-  void l7_theRateShouldYieldToWhatCommandsPutThereBeforeTheirChanges() throws Exception {
+  void l7_shouldLiftTheRateLimitWhenCopyOnWriteEntriesPileUp() throws Exception {
     SnapshotChannel channel = start(SnapshotStore.FILES, atMost(64 << 10));
     byte[] value = Bytes.noise(new SplittableRandom(107), 10_000);
     long began = System.nanoTime();
@@ -146,7 +146,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void l7_shouldHoldBackTheWalkThenBackgroundWorkThenWritersAndLoseNothing() throws Exception {
+  void l7_shouldApplyBackpressureToTheWalkThenBackgroundWorkThenWriters() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
     SnapshotChannel channel =
         start(new SlowStore(release), new Options(false, true, 2L * CHUNK, 16L * CHUNK));
@@ -264,7 +264,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void shouldForceTheFileEveryFewMegabytesAndAtTheEnd() throws Exception {
+  void shouldFsyncEveryFewMegabytesAndAtTheEnd() throws Exception {
     CountingStore store = new CountingStore();
     SnapshotChannel channel = start(store, Options.DEFAULT);
     byte[] value = Bytes.noise(new SplittableRandom(106), 1 << 20);

@@ -75,7 +75,7 @@ class LeftoverLogTest {
   }
 
   @Test
-  void aNewerRdbFileShouldBeTakenAndTheLogPutAsideWhole() throws Exception {
+  void shouldPreferANewerRdbFileAndRenameTheAof() throws Exception {
     for (String log : List.of("appendonlydir/appendonly.aof.1.incr.aof", "appendonly.aof")) {
       redisLog(log);
       rdb(LOGGED + 1, FOREIGN, 14);
@@ -86,7 +86,7 @@ class LeftoverLogTest {
   }
 
   @Test
-  void aLogThatIsNewerOrNamedShouldBeTaken() throws Exception {
+  void shouldPreferAnAofThatIsNewerOrExplicitlyEnabled() throws Exception {
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
     // The save time inside the RDB counts, not the file's modification time.
     rdb(LOGGED, FOREIGN, 14);
@@ -97,7 +97,7 @@ class LeftoverLogTest {
   }
 
   @Test
-  void whatWasSavedBesideALogShouldNotTakeItsPlace() throws Exception {
+  void shouldNotPreferAnRdbSavedWhileTheAofWasActive() throws Exception {
     Config config = configured();
     ReplicationId id;
     try (SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, config)) {

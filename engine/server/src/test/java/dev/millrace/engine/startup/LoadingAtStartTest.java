@@ -26,19 +26,19 @@ class LoadingAtStartTest {
   @TempDir Path directory;
 
   @Test
-  void shouldAnswerLoadingUntilTheRdbFileIsLoaded() throws Exception {
+  void shouldReplyLoadingUntilTheRdbFileIsLoaded() throws Exception {
     fill("--appendonly", "no");
     answersLoading("--appendonly", "no");
   }
 
   @Test
-  void shouldAnswerLoadingUntilTheLogIsReplayed() throws Exception {
+  void shouldReplyLoadingUntilTheAofIsReplayed() throws Exception {
     fill("--appendonly", "yes");
     answersLoading("--appendonly", "yes");
   }
 
   @Test
-  void shouldLeaveWhatIsOnDiskAsItIsWhenToldToStopBeforeAllIsLoaded() throws Exception {
+  void shouldNotModifyFilesWhenShutDownWhileLoading() throws Exception {
     for (String appendonly : List.of("no", "yes")) {
       fill("--appendonly", appendonly);
       Starting starting = new Starting("--appendonly", appendonly, "--save", "1 1");
@@ -58,7 +58,7 @@ class LoadingAtStartTest {
   }
 
   @Test
-  void shouldSayWhatCannotBeLoadedAndLeaveItAsItIs() throws Exception {
+  void shouldReportACorruptRdbFileWithoutModifyingIt() throws Exception {
     fill("--appendonly", "no");
     Path file = directory.resolve("dump.rdb");
     byte[] damaged = Files.readAllBytes(file);

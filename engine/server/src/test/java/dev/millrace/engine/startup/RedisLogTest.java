@@ -52,7 +52,7 @@ class RedisLogTest {
 
   @BeforeAll
   static void logByDefault() {
-    originalDigest = redisLogs(original);
+    originalDigest = writeRedisAof(original);
   }
 
   /** Copies the AOF that redis-server wrote with default settings. */
@@ -62,9 +62,9 @@ class RedisLogTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
-  void shouldHoldEveryKeyThatWasLoggedAndKeepTheLogAside(String preamble) throws Exception {
+  void shouldImportEveryKeyAndKeepTheOriginalAof(String preamble) throws Exception {
     String digest =
-        redisLogs(directory, "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes");
+        writeRedisAof(directory, "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes");
     Map<String, String> before = contents(directory.resolve("appendonlydir"));
 
     try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
@@ -82,8 +82,8 @@ class RedisLogTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
-  void shouldLoadTheSingleFileOfVersionsBefore7(String preamble) throws Exception {
-    String digest = redisLogs(directory, "--aof-use-rdb-preamble", preamble);
+  void shouldLoadAPreRedis7SingleFileAof(String preamble) throws Exception {
+    String digest = writeRedisAof(directory, "--aof-use-rdb-preamble", preamble);
     Path log = directory.resolve("appendonlydir");
     Path single = directory.resolve("appendonly.aof");
     try (OutputStream out = Files.newOutputStream(single)) {
@@ -103,7 +103,7 @@ class RedisLogTest {
 
   @ParameterizedTest
   @CsvSource({"appendonly.aof.manifest, file appendonly.aof seq 1 type b", "temp_x.manifest, ''"})
-  void shouldLoadTheSingleFileThatARedisServerWasInterruptedWhileItTookItOver(
+  void shouldLoadASingleFileAofAfterAnInterruptedRedisUpgrade(
       String left, String text) throws Exception {
     Files.writeString(
         directory.resolve("appendonly.aof"), "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n");
@@ -139,10 +139,10 @@ class RedisLogTest {
           }
         });
     // Simulate a crash while the base is being written.
-    await().until(() -> find(".*import") != null && contents(made()).size() > 2);
+    await().until(() -> find(".*import") != null && contents(importDirectory()).size() > 2);
     assertThat(started).isNotDone();
     copy(directory.resolve("appendonlydir"), crashed.resolve("appendonlydir"));
-    copy(made(), crashed.resolve(String.valueOf(made().getFileName())));
+    copy(importDirectory(), crashed.resolve(String.valueOf(importDirectory().getFileName())));
     started.join();
     assertThat(server.stop().isClean()).isTrue();
 
@@ -176,7 +176,7 @@ class RedisLogTest {
     "an empty manifest, yes, Found an empty AOF manifest",
     "a manifest of garbage, yes, 'Invalid AOF manifest file format, at line 1: ''garbage'''",
   })
-  void shouldTreatDamageAsARedisServerDoes(
+  void shouldHandleCorruptionAsRedisDoes(
       String damage, String loadTruncated, @Nullable String refusal) throws Exception {
     useOriginal();
     Path log = directory.resolve("appendonlydir");
@@ -207,7 +207,7 @@ class RedisLogTest {
 
   @ParameterizedTest
   @CsvSource({"no, no", "yes, no", "no, yes"})
-  void shouldGoOnWithItsOwnLogAfterARedisServerHasUsedIt(String rewritten, String timestamps)
+  void shouldLoadItsOwnAofAfterRedisHasWrittenToIt(String rewritten, String timestamps)
       throws Exception {
     try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
       server.client().text("SET", "first", "ours");
@@ -228,7 +228,7 @@ class RedisLogTest {
   }
 
   @Test
-  void shouldLeaveTheLogAloneWithAppendonlyNoAndPutItAsideWhenThatIsTurnedOn() throws Exception {
+  void shouldIgnoreARedisAofUntilAppendonlyIsEnabledAndThenRenameIt() throws Exception {
     useOriginal();
     Path log = directory.resolve("appendonlydir");
     Map<String, String> before = contents(log);
@@ -258,7 +258,7 @@ class RedisLogTest {
    * Makes redis-server write an AOF with all data types and a rewrite halfway through. Returns the
    * dataset digest.
    */
-  private static String redisLogs(Path directory, String... arguments) {
+  private static String writeRedisAof(Path directory, String... arguments) {
     try (RealRedis redis = RealRedis.startIn(directory, with(with(LOGGED, DEBUG), arguments))) {
       RespClient client = redis.client();
       fill(client, "before");
@@ -368,7 +368,7 @@ class RedisLogTest {
     return Objects.requireNonNull(find(log + "\\.redis-\\d+"));
   }
 
-  private Path made() throws IOException {
+  private Path importDirectory() throws IOException {
     return Objects.requireNonNull(find(".*\\.import"));
   }
 

@@ -33,7 +33,7 @@ class StateFileWriterTest {
   }
 
   @Test
-  void shouldSaveChangesMadeDuringAWriteTogetherInTheNextOne() {
+  void shouldBatchChangesMadeDuringAWrite() {
     save("first");
     long second = save("second");
     save("third");
@@ -47,7 +47,7 @@ class StateFileWriterTest {
   }
 
   @Test
-  void shouldNotWriteWhatIsOnDiskAlready() {
+  void shouldNotRewriteAChangeThatIsAlreadySaved() {
     long change = save("first");
     writes.remove().accept(null);
     writer.save(change, failure -> calls.add("again " + failure));

@@ -31,13 +31,13 @@ final class KeptClasses {
   private static final String JAR = ".*\\d(-SNAPSHOT)?[.]jar";
 
   /** A module without this package contributes no server classes. */
-  private static final Path OF_SERVERS = CLASSES.resolve(Path.of("dev", "millrace", "engine"));
+  private static final Path SERVER_CLASSES = CLASSES.resolve(Path.of("dev", "millrace", "engine"));
 
   /**
    * Matches the Maven repository paths of test-only jars, which are excluded because a server scans
    * every jar.
    */
-  private static final Pattern OF_TESTS =
+  private static final Pattern TEST_ONLY_JARS =
       Pattern.compile(
           "/(junit|archunit|assertj-core|awaitility|jcstress|byte-buddy|jedis|commons-pool2|json|gson"
               + "|lettuce-core|reactor-core|redisson|rxjava|kryo|snakeyaml|jodd-util|cache-api)/");
@@ -56,10 +56,10 @@ final class KeptClasses {
     String path = System.getProperty("java.class.path");
     try {
       Optional<Path> jar = jarOfThisModule();
-      boolean packaged = jar.isPresent() || !Files.isDirectory(OF_SERVERS);
+      boolean packaged = jar.isPresent() || !Files.isDirectory(SERVER_CLASSES);
       // Classes under test that are not from a module of this build have no jar.
       if (packaged && path.contains(CLASSES.toString())) {
-        return keptFor(ofJars(path, jar), program, main);
+        return aotOptions(ofJars(path, jar), program, main);
       }
     } catch (IOException e) {
       System.err.println("servers start without kept classes: " + e);
@@ -89,14 +89,14 @@ final class KeptClasses {
       Path path = Path.of(entry);
       if (path.endsWith(CLASSES)) {
         jar.ifPresent(own -> entries.add(own.toAbsolutePath().normalize().toString()));
-      } else if (!path.endsWith(TEST_CLASSES) && !OF_TESTS.matcher(entry).find()) {
+      } else if (!path.endsWith(TEST_CLASSES) && !TEST_ONLY_JARS.matcher(entry).find()) {
         entries.add(entry);
       }
     }
     return entries;
   }
 
-  private static List<String> keptFor(List<String> jars, List<String> program, String main)
+  private static List<String> aotOptions(List<String> jars, List<String> program, String main)
       throws IOException, InterruptedException {
     String name = "kept-" + Integer.toHexString(program.hashCode());
     for (String jar : jars) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class RealRedisTest {
   @Test
-  void shouldAnswerAndLeaveNothingBehind() {
+  void shouldServeCommandsAndCleanUpOnClose() {
     Path directory;
     ProcessHandle process;
     try (RealRedis redis = RealRedis.start()) {
@@ -30,7 +30,7 @@ class RealRedisTest {
   }
 
   @Test
-  void shouldReadEveryReplyOfProtocolThree() {
+  void shouldParseResp3Replies() {
     try (RealRedis redis = RealRedis.start()) {
       RespClient client = redis.client();
       assertThat(client.text("HELLO", "3")).contains("proto=3");
@@ -55,7 +55,7 @@ class RealRedisTest {
   }
 
   @Test
-  void shouldTellTheServersOwnWordsWhenItCannotStart(@TempDir Path directory) throws Exception {
+  void shouldReportTheServerOutputWhenStartupFails(@TempDir Path directory) throws Exception {
     Files.writeString(directory.resolve("dump.rdb"), "not an RDB file");
     assertThatThrownBy(() -> RealRedis.startIn(directory))
         .isInstanceOf(IllegalStateException.class)

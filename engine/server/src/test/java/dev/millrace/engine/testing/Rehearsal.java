@@ -7,7 +7,7 @@ import java.util.List;
 
 /** The training run for the AOT cache: exercises the features that most tests use. */
 final class Rehearsal {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final List<String> COMMANDS =
       List.of(
           "SET text value",
@@ -61,7 +61,7 @@ final class Rehearsal {
 
   private static void awaitLink(RespClient replica) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> replica.text("INFO", "replication").contains("master_link_status:up"));
   }
 }

@@ -151,8 +151,8 @@ public final class SlowLink implements AutoCloseable {
         server.setTcpNoDelay(true);
         client.setTcpNoDelay(true);
         server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target));
-        Thread.ofPlatform().daemon().start(() -> carry(client, server, false));
-        Thread.ofPlatform().daemon().start(() -> carry(server, client, true));
+        Thread.ofPlatform().daemon().start(() -> forward(client, server, false));
+        Thread.ofPlatform().daemon().start(() -> forward(server, client, true));
       } catch (IOException e) {
         // The listener was closed, or the server is down: the client sees its connection closed.
         cut();
@@ -160,7 +160,7 @@ public final class SlowLink implements AutoCloseable {
     }
   }
 
-  private void carry(Socket from, Socket to, boolean limited) {
+  private void forward(Socket from, Socket to, boolean limited) {
     try {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();

@@ -38,7 +38,7 @@ class AuthoritiesTest {
   }
 
   @Test
-  void anAuthorityShouldBeTrustedOnlyBetweenItsDates() throws Exception {
+  void shouldTrustACaOnlyDuringItsValidityPeriod() throws Exception {
     X509Bundle root = issue("root", 1, 3, null);
     X509Bundle peer = issue("peer", -9, 9, root);
     Authorities authorities = trusting(root, issue("other", -9, 9, null));
@@ -53,7 +53,7 @@ class AuthoritiesTest {
   }
 
   @Test
-  void anIntermediateShouldEndWithItsRootIfThatIsListed() throws Exception {
+  void shouldRejectAnIntermediateCaWhoseConfiguredRootHasExpired() throws Exception {
     X509Bundle root = issue("root", -9, -1, null);
     X509Bundle middle = issue("middle", -9, 9, root);
     X509Bundle lower = issue("lower", -9, 9, middle);
@@ -65,7 +65,7 @@ class AuthoritiesTest {
   }
 
   @Test
-  void aRootThatWasRenewedWithItsKeyShouldReplaceTheExpiredOne() throws Exception {
+  void aRootRenewedWithTheSameKeyShouldReplaceTheExpiredRoot() throws Exception {
     X509Bundle expired = issue("root", -9, -1, null);
     X509Bundle renewed =
         new CertificateBuilder()

@@ -48,7 +48,7 @@ class CiphersTest {
     "ALL:+ECDHE, 5243",
     "ALL:-ECDHE:CHACHA20 @STRENGTH, 54"
   })
-  void shouldChooseWhatOpenSslWould(String expression, String indexes) throws ConfigException {
+  void shouldSelectTheSameCiphersAsOpenSsl(String expression, String indexes) throws ConfigException {
     String[] expected =
         ("01" + indexes).chars().mapToObj(digit -> ENABLED[digit - '0']).toArray(String[]::new);
     assertThat(Ciphers.choose(ENABLED, expression, "")).containsExactly(expected);
@@ -67,7 +67,7 @@ class CiphersTest {
         "HIGH|AES",
         "DEFAULTS"
       })
-  void aWordThatOpenSslWouldIgnoreShouldBeAnError(String expression) {
+  void shouldRejectKeywordsThatOpenSslWouldIgnore(String expression) {
     assertThatThrownBy(() -> Ciphers.choose(ENABLED, expression, ""))
         .hasMessageMatching("tls-ciphers: (unknown cipher or keyword|syntax error at) '.*'");
   }
@@ -106,7 +106,7 @@ class CiphersTest {
   }
 
   @Test
-  void shouldChooseThoseOfTls13ByTheirNamesAndRefuseWhatNamesNone() throws ConfigException {
+  void shouldSelectTls13SuitesByNameAndRejectListsThatMatchNothing() throws ConfigException {
     assertThat(
             Ciphers.choose(ENABLED, "ECDSA", "TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_CCM_SHA256"))
         .containsExactly(ENABLED[1], ENABLED[2]);

@@ -56,7 +56,7 @@ class PrivateKeyFileTest {
   }
 
   @Test
-  void shouldSayWhichFileCannotBeUsedAndWhy(@TempDir Path directory) throws Exception {
+  void shouldReportTheFileAndReasonForAnUnusableKey(@TempDir Path directory) throws Exception {
     Path encrypted = key("rsa-pkcs8-encrypted");
     assertRefused(encrypted, "", " is encrypted, but no passphrase is configured for it");
     assertRefused(encrypted, "wrong", " cannot be decrypted: check its passphrase");

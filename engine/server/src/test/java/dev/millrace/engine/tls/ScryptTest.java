@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class ScryptTest {
   /** The second test vector of RFC 7914, section 12, which uses multiple blocks. */
   @Test
-  void shouldDeriveTheKeyThatTheStandardGives() throws Exception {
+  void shouldMatchTheRfc7914TestVector() throws Exception {
     byte[] salt = "NaCl".getBytes(StandardCharsets.US_ASCII);
 
     assertThat(new Scrypt(salt, 1024, 8, 16).key("password", 64))
@@ -22,7 +22,7 @@ class ScryptTest {
   }
 
   @Test
-  void shouldRefuseAKeyThatAsksForMoreMemoryThanThereIs() {
+  void shouldRejectParametersThatExceedTheMemoryLimit() {
     assertThatThrownBy(() -> new Scrypt(new byte[8], 1 << 30, 8, 1).key("password", 32))
         .hasMessageContaining("exceed the supported limits");
   }

@@ -143,7 +143,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldSignInATaskCarryBytesBothWaysAndClose(Variant variant) throws Exception {
+  void shouldHandshakeWithADelegatedTaskExchangeDataAndClose(Variant variant) throws Exception {
     byte[] bytes = new byte[200_000];
     new SplittableRandom(1).nextBytes(bytes);
     try (Conversation talk =
@@ -201,7 +201,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldRefuseTheClientsOfAnExpiredAuthority(Variant variant) throws Exception {
+  void shouldRejectClientCertificatesFromAnExpiredCa(Variant variant) throws Exception {
     X509Bundle expired =
         authority("old")
             .notBefore(Instant.EPOCH)
@@ -218,7 +218,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldCompleteItsChainFromTheAuthorities(Variant variant) throws Exception {
+  void shouldCompleteTheCertificateChainFromTheCaFile(Variant variant) throws Exception {
     X509Bundle root = authority("root").buildSelfSigned();
     X509Bundle middle = authority("middle").buildIssuedBy(root);
     X509Bundle server = new CertificateBuilder().subject("CN=server").buildIssuedBy(middle);
@@ -249,7 +249,7 @@ class ServerEngineTest {
   }
 
   @Test
-  void aConnectionShouldSendItsOwnHostNameAfterAnotherNameOfTheSameAddress() throws Exception {
+  void shouldSendTheCorrectSniForTwoHostNamesWithTheSameAddress() throws Exception {
     Tls tls = read("tls-protocols", "TLSv1.2");
     byte[] loopback = InetAddress.getLoopbackAddress().getAddress();
     try (ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -270,7 +270,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldRefuseTheOtherProtocolAndPlainText(Variant variant) throws Exception {
+  void shouldRejectDisabledTlsVersionsAndPlaintext(Variant variant) throws Exception {
     Tls tls = read(variant);
     SSLEngine other = engineOf(clients(client));
     other.setEnabledProtocols(
@@ -311,7 +311,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldResumeSessionsButNotAfterARenewal(Variant variant) throws Exception {
+  void shouldResumeSessionsButNotAfterAReload(Variant variant) throws Exception {
     Tls tls = read(variant);
     CountingClient counting = new CountingClient(client);
     assertThat(resumes(tls, counting)).isFalse();
@@ -344,7 +344,7 @@ class ServerEngineTest {
     "tls-ciphers, AESGCM:ECDHE-RSA-AES128-SHA256, TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256",
     "tls-ciphers, ECDHE-RSA-AES128-GCM-SHA256, BoringSSL rejects this configuration"
   })
-  void shouldLeaveToJavaWhatBoringSslCannotDo(String name, String value, String reason)
+  void shouldFallBackToTheJdkEngineWhenBoringSslCannotBeUsed(String name, String value, String reason)
       throws Exception {
     Tls tls = read(name, value);
     assertThat(tls.engineName()).isEqualTo("java");
@@ -378,7 +378,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-  void shouldFreeAReplacedContextWithItsLastConnection(String protocol) throws Exception {
+  void shouldFreeAReplacedContextWhenItsLastConnectionCloses(String protocol) throws Exception {
     Tls tls = read("tls-protocols", protocol);
     BoringSsl boringSsl = Objects.requireNonNull(tls.boringSsl());
     assertRefused(tls, engineOf(clients(null)));
@@ -399,7 +399,7 @@ class ServerEngineTest {
   }
 
   @Test
-  void aStormShouldGetBoringSslOnlyWhileAllClientsHadKeysThatItAccepts() throws Exception {
+  void shouldUseBoringSslInAHandshakeStormOnlyIfItSupportsAllClientKeysSeen() throws Exception {
     X509Bundle authority = authority("second").buildSelfSigned();
     trust(authority);
     Tls auto = read("tls-engine", "auto");
@@ -418,7 +418,7 @@ class ServerEngineTest {
   }
 
   @Test
-  void byDefaultBoringSslShouldServeUnlessClientCertificatesCouldBeLockedOut() throws Exception {
+  void shouldDefaultToBoringSslUnlessItMightRejectClientCertificates() throws Exception {
     assertThat(read("tls-engine", "auto", "tls-auth-clients", "no").engineName())
         .isEqualTo("boringssl");
 

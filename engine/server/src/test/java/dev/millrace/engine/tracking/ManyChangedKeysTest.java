@@ -24,7 +24,7 @@ class ManyChangedKeysTest {
   @TempDir Path directory;
 
   @Test
-  void l7_shouldTellOfAllKeysInsteadOfTooManyLongOnes() {
+  void l7_shouldInvalidateAllKeysWhenTheKeyNamesAreTooLarge() {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no");
         RespClient broadcast = RespClient.connect(server.port());
         RespClient tracking = RespClient.connect(server.port())) {

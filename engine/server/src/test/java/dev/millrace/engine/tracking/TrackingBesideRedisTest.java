@@ -21,28 +21,28 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class TrackingBesideRedisTest {
   @TempDir Path directory;
-  private Conversation talk;
+  private Conversation conversation;
 
   /** Clients 1 and 2 speak RESP3. */
   @BeforeEach
   void start() {
-    talk = new Conversation(directory, 5);
+    conversation = new Conversation(directory, 5);
     for (int client : new int[] {1, 2}) {
-      talk.ours(client).call("HELLO", "3");
-      talk.real(client).call("HELLO", "3");
+      conversation.ours(client).call("HELLO", "3");
+      conversation.real(client).call("HELLO", "3");
     }
   }
 
   @AfterEach
   void stop() {
-    talk.close();
+    conversation.close();
   }
 
   /** Sends a command to both servers, replacing "ID" with the ID of client {@code of} on each. */
   private void withId(int client, int of, String... words) {
     for (int side = 0; side < 2; side++) {
-      RespClient speaks = side == 0 ? talk.ours(client) : talk.real(client);
-      RespClient asked = side == 0 ? talk.ours(of) : talk.real(of);
+      RespClient speaks = side == 0 ? conversation.ours(client) : conversation.real(client);
+      RespClient asked = side == 0 ? conversation.ours(of) : conversation.real(of);
       String id = asked.text("CLIENT", "ID");
       List<Object> command = new ArrayList<>();
       for (String word : words) {
@@ -53,8 +53,8 @@ class TrackingBesideRedisTest {
   }
 
   @Test
-  void shouldRefuseWhatRedisRefuses() {
-    talk.play(
+  void shouldRejectTheSameOptionsAsRedis() {
+    conversation.play(
         """
         0 CLIENT|TRACKING
         0 CLIENT|TRACKING|foo
@@ -93,8 +93,8 @@ class TrackingBesideRedisTest {
   }
 
   @Test
-  void shouldTellOfKeysThatWereRead() {
-    talk.play(
+  void shouldInvalidateKeysThatWereRead() {
+    conversation.play(
         """
         1 CLIENT|TRACKING|on
         1 GET|a
@@ -151,17 +151,17 @@ class TrackingBesideRedisTest {
 
   @Test
   void shouldTrackTheKeysOfAScriptThatReads() {
-    talk.play("1 CLIENT|TRACKING|on");
-    talk.say(1, "EVAL", "return redis.call('get','a')", "2", "a", "b");
-    talk.play("0 MSET|a|1|b|2");
-    talk.say(1, "EVAL", "return redis.call('set','a',1)", "2", "a", "b");
-    talk.say(1, "EVAL", "return 1", "1", "a");
-    talk.play("0 MSET|a|1|b|2");
+    conversation.play("1 CLIENT|TRACKING|on");
+    conversation.say(1, "EVAL", "return redis.call('get','a')", "2", "a", "b");
+    conversation.play("0 MSET|a|1|b|2");
+    conversation.say(1, "EVAL", "return redis.call('set','a',1)", "2", "a", "b");
+    conversation.say(1, "EVAL", "return 1", "1", "a");
+    conversation.play("0 MSET|a|1|b|2");
   }
 
   @Test
-  void shouldTrackWhatIsAskedForOnly() {
-    talk.play(
+  void shouldHonorOptinAndOptout() {
+    conversation.play(
         """
         1 CLIENT|TRACKING|on|OPTIN
         1 GET|a
@@ -192,7 +192,7 @@ class TrackingBesideRedisTest {
 
   @Test
   void shouldBroadcastChangesUnderPrefixes() {
-    talk.play(
+    conversation.play(
         """
         1 CLIENT|TRACKING|on|BCAST|PREFIX|user:|PREFIX|item:
         2 CLIENT|TRACKING|on|BCAST|NOLOOP
@@ -210,9 +210,9 @@ class TrackingBesideRedisTest {
         2 CLIENT|TRACKING|off
         0 SET|user:1|a
         """);
-    talk.disconnect(1);
-    talk.say(0, "SET", "user:1", "a");
-    assertThat(talk.ours().infoNumber("stats", "tracking_total_prefixes")).isZero();
+    conversation.disconnect(1);
+    conversation.say(0, "SET", "user:1", "a");
+    assertThat(conversation.ours().infoNumber("stats", "tracking_total_prefixes")).isZero();
   }
 
   @Test
@@ -220,7 +220,7 @@ class TrackingBesideRedisTest {
     withId(0, 3, "CLIENT", "TRACKING", "on", "REDIRECT", "ID");
     withId(1, 2, "CLIENT", "TRACKING", "on", "REDIRECT", "ID");
     withId(4, 3, "CLIENT", "TRACKING", "on", "BCAST", "REDIRECT", "ID");
-    talk.play(
+    conversation.play(
         """
         3 SUBSCRIBE|__redis__:invalidate
         0 GET|a
@@ -235,8 +235,8 @@ class TrackingBesideRedisTest {
         0 GET|a
         1 SET|a|1
         """);
-    talk.disconnect(2);
-    talk.play(
+    conversation.disconnect(2);
+    conversation.play(
         """
         1 GET|a
         0 SET|a|1
@@ -245,8 +245,8 @@ class TrackingBesideRedisTest {
   }
 
   @Test
-  void l7_noMoreKeysAreRememberedThanTheLimit() {
-    RespClient reader = talk.ours(1);
+  void l7_shouldEnforceTrackingTableMaxKeys() {
+    RespClient reader = conversation.ours(1);
     reader.text("CONFIG", "SET", "tracking-table-max-keys", "100");
     reader.text("CLIENT", "TRACKING", "on");
     int invalidated = 0;
@@ -257,14 +257,14 @@ class TrackingBesideRedisTest {
         reply = reader.readWire();
       }
     }
-    assertThat(talk.ours().infoNumber("stats", "tracking_total_keys")).isEqualTo(100);
+    assertThat(conversation.ours().infoNumber("stats", "tracking_total_keys")).isEqualTo(100);
     assertThat(invalidated).isGreaterThanOrEqualTo(899);
-    talk.ours(0).text("FLUSHALL");
-    assertThat(talk.ours().infoNumber("stats", "tracking_total_keys")).isZero();
+    conversation.ours(0).text("FLUSHALL");
+    assertThat(conversation.ours().infoNumber("stats", "tracking_total_keys")).isZero();
   }
 
   @Test
-  void shouldAgreeInALongRandomConversation() {
+  void shouldMatchRedisForALongRandomCommandSequence() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     List<String> said = new ArrayList<>();
@@ -276,7 +276,7 @@ class TrackingBesideRedisTest {
           command = command.replaceFirst("K", String.valueOf((char) ('a' + random.nextInt(6))));
         }
         said.add(client + " " + command);
-        talk.say(client, (Object[]) command.split("\\|", -1));
+        conversation.say(client, (Object[]) command.split("\\|", -1));
       }
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError(
@@ -330,8 +330,8 @@ class TrackingBesideRedisTest {
   };
 
   @Test
-  void shouldTellOfAKeyThatMustGoForRoomBeforeTheNextReply() throws InterruptedException {
-    for (RespClient client : List.of(talk.ours(1), talk.real(1))) {
+  void shouldInvalidateAnEvictedKeyBeforeTheNextReply() throws InterruptedException {
+    for (RespClient client : List.of(conversation.ours(1), conversation.real(1))) {
       client.text("CLIENT", "TRACKING", "on");
       String info = client.text("INFO", "memory");
       String used = info.replaceAll("(?s).*\r\nused_memory:(\\d+).*", "$1");
@@ -349,9 +349,9 @@ class TrackingBesideRedisTest {
   }
 
   @Test
-  void shouldGiveUpKeysWhenFewerAreToBeRemembered() {
+  void shouldInvalidateKeysWhenTheTrackingTableLimitIsLowered() {
     for (List<RespClient> clients :
-        List.of(List.of(talk.ours(0), talk.ours(1)), List.of(talk.real(0), talk.real(1)))) {
+        List.of(List.of(conversation.ours(0), conversation.ours(1)), List.of(conversation.real(0), conversation.real(1)))) {
       RespClient asking = clients.get(0);
       clients.get(1).text("CLIENT", "TRACKING", "on");
       for (int i = 0; i < 300; i++) {

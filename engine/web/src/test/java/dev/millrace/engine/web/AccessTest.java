@@ -20,7 +20,7 @@ class AccessTest {
   }
 
   @Test
-  void onTheLoopbackShouldAcceptOnlyHostsThatAWebSiteCannotSend() {
+  void shouldRejectForeignHostHeadersWhenBoundToLoopback() {
     Access access = new Access("db.local", true, () -> new byte[0]);
 
     assertThat(

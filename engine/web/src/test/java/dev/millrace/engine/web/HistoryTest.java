@@ -18,7 +18,7 @@ class HistoryTest {
   }
 
   @Test
-  void shouldRecordRatesAndLeaveOutWhatWasNotMeasured() {
+  void shouldRecordRatesAndUseNullForMissingSamples() {
     sample(0, 100, 0, "");
     sample(2000, 300, 5, "slave0:state=online,offset=800 slave1:state=online,offset=600");
     sample(3000, 0, 5, "slave0:state=wait_bgsave,offset=0");

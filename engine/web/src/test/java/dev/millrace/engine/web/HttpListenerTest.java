@@ -74,7 +74,7 @@ class HttpListenerTest {
   }
 
   @Test
-  void l7_stalledConnectionsShouldMakeRoomAndDisplaceNoCompleteRequest() throws Exception {
+  void l7_shouldEvictOnlyStalledConnectionsAtTheConnectionLimit() throws Exception {
     listen(FOREVER);
     Socket waiting = send("GET /slow HTTP/1.1\r\n\r\n");
     slowRequested.await();

@@ -28,7 +28,7 @@ class MetricsTest {
   }
 
   @Test
-  void shouldExportFieldsUnderTheExportersNamesAndItsOwn() {
+  void shouldExportFieldsUnderRedisExporterAndMillraceNames() {
     InfoReply info =
         info(
             """
@@ -108,7 +108,7 @@ class MetricsTest {
   }
 
   @Test
-  void anAbsentReplicaShouldHaveItsFiguresUnderAnEscapedAddress() {
+  void shouldExportReplicaMetricsWithEscapedAddressLabels() {
     InfoReply info =
         info(
             """
@@ -164,7 +164,7 @@ class MetricsTest {
   }
 
   @Test
-  void differentBytesShouldBeDifferentLabelsOfBoundedLength() {
+  void distinctNamesShouldMapToDistinctLabelsOfBoundedLength() {
     SplittableRandom random = new SplittableRandom(1);
     Set<String> names = new HashSet<>();
     for (int i = 0; i < 2000; i++) {
@@ -179,7 +179,7 @@ class MetricsTest {
   }
 
   @Test
-  void shouldBoundTheSeriesOfAMetricAndCountTheRest() {
+  void shouldLimitSeriesPerMetricAndCountDroppedSeries() {
     StringBuilder groups = new StringBuilder();
     for (int i = 0; i < Exposition.SERIES_MAX + 3; i++) {
       groups.append(group(i, "g" + i));

@@ -67,7 +67,7 @@ class PageTest {
   }
 
   @Test
-  void shouldShowThePrefixesOfAPeriodAsTextAndOnlyIfAllowed() {
+  void shouldShowEscapedKeyPrefixesForAPeriodOnlyWhenEnabled() {
     int http = ServerProcess.freePort();
     try (ProcessPeer server =
         LiveServer.startLean("--http-port", "" + http, "--appendonly", "yes")) {

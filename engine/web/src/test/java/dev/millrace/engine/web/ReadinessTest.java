@@ -29,7 +29,7 @@ class ReadinessTest {
   }
 
   @Test
-  void shouldBeAMemberByTheGroupsWordAndNotByTheLinkAlone() {
+  void memberReadinessShouldRequireInSyncStatusAndNotJustALink() {
     assertThat(
             Readiness.asMember(
                 info("master_link_status:up", "consensus_state:following", "consensus_in_sync:0")))
@@ -40,7 +40,7 @@ class ReadinessTest {
   }
 
   @Test
-  void aStaleReplicaIsNoMemberAlthoughItsLinkIsUp() {
+  void aStaleReplicaShouldFailMemberReadinessEvenWithItsLinkUp() {
     assertThat(
             Readiness.asMember(
                 info("master_link_status:up", "master_data_stale:1", "master_data_age_ms:53000")))

@@ -65,7 +65,7 @@ class WebPartTest {
   }
 
   @Test
-  void shouldShowItsStateAndNoKey() throws Exception {
+  void shouldExposeServerStateButNoKeyNames() throws Exception {
     server.client().text("CONFIG", "SET", "slowlog-log-slower-than", "0");
     server.client().wire("EVAL", "return redis.error_reply(KEYS[1] .. ' is locked')", 1, "secret");
 
@@ -183,7 +183,7 @@ class WebPartTest {
   }
 
   @Test
-  void shouldNotBeReadyForCommandsThatItWouldRefuse() throws Exception {
+  void shouldNotBeReadyForARoleWhoseCommandsItWouldReject() throws Exception {
     assertThat(get("/readyz?role=master").body()).isEqualTo("ready\n");
     server.client().text("CLIENT", "PAUSE", 60_000, "WRITE");
     assertThat(get("/readyz").statusCode()).isEqualTo(200);
@@ -220,7 +220,7 @@ class WebPartTest {
   }
 
   @Test
-  void shouldAnswerNothingButGet() throws Exception {
+  void shouldRejectPostRequests() throws Exception {
     assertThat(send(request("/metrics").POST(HttpRequest.BodyPublishers.noBody())).statusCode())
         .isEqualTo(405);
   }

@@ -23,7 +23,7 @@ final class Supervisor {
   /** The interval of all polling loops. */
   static final Duration TICK = Duration.ofMillis(200);
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final Path logs;
   private final PrintStream events;
@@ -81,7 +81,7 @@ final class Supervisor {
 
   /** Waits until a condition holds. */
   void await(String what, Callable<Boolean> condition) throws Exception {
-    Instant deadline = Instant.now().plus(PATIENCE);
+    Instant deadline = Instant.now().plus(TIMEOUT);
     while (!condition.call()) {
       if (!failures.isEmpty() || Instant.now().isAfter(deadline)) {
         throw new AssertionError(

@@ -41,7 +41,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void aProxyShouldStopWithinItsGracePeriodAlthoughAClientStays() throws Exception {
+  void aProxyShouldStopWithinItsGracePeriodDespiteAConnectedClient() throws Exception {
     survives(() -> {
       List<Pod> proxies = release.pods("proxy");
       proxies.forEach(pod -> cluster.client().resource(pod).delete());
@@ -50,7 +50,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void shouldRefuseAnotherSecretOnlyIfItHasAnotherPassword() throws Exception {
+  void shouldRejectANewSecretOnlyIfThePasswordDiffers() throws Exception {
     survives(() -> {
       cluster.putSecret("same", Map.of("password", Release.PASSWORD));
       release.tryUpgrade("auth.existingSecret=same");
@@ -61,7 +61,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void podsShouldNameAChangeThatCannotRollAndAcceptItWhenAllRestart() throws Exception {
+  void shouldRejectRollingAuthOrTlsChangesButAcceptThemOnAFullRestart() throws Exception {
     survives(() -> {
       cluster.putSecret("other", Map.of("password", "other"));
       release.set("auth.existingSecret", "other");
@@ -92,7 +92,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void aPodShouldNameAChangeThatItsVolumeForbids() throws Exception {
+  void aPodShouldReportAModeChangeThatConflictsWithItsVolume() throws Exception {
     survives(() -> {
       assertThat(release.set("mode", "single").applyRendered().output()).contains("Forbidden");
       cluster.client().pods().withName(Release.NAME + "-node-0").delete();

@@ -34,7 +34,7 @@ class BaseFilterTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
-  void shouldMakeTheKeysOfTheWantedSlotsAndNoOthers(long seed) throws IOException {
+  void shouldCopyOnlyTheKeysOfTheRequestedSlots(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 120; i++) {
       put(random, "key:" + i, random.nextInt(10) == 0 ? LARGE : 1 + random.nextInt(20));
@@ -54,13 +54,13 @@ class BaseFilterTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3})
   @Tag("long")
-  void shouldMakeTheKeysOfTheWantedSlotsAndNoOthersWithTheRemainingSeeds(long seed)
+  void shouldCopyOnlyTheKeysOfTheRequestedSlotsWithMoreSeeds(long seed)
       throws IOException {
-    shouldMakeTheKeysOfTheWantedSlotsAndNoOthers(seed);
+    shouldCopyOnlyTheKeysOfTheRequestedSlots(seed);
   }
 
   @Test
-  void shouldGiveALargeValueInManySmallPortions() throws IOException {
+  void shouldSplitALargeValueIntoSmallBatches() throws IOException {
     SplittableRandom random = new SplittableRandom(4);
     for (int type = 0; type < 6; type++) {
       put(random, type, "large:" + type, 5_000);

@@ -59,7 +59,7 @@ class ReshardingUnderWritesTest {
   }
 
   @Test
-  void shouldNeitherLoseNorDoubleAnAcknowledgedWrite() throws Exception {
+  void shouldNeitherLoseNorDuplicateAnAcknowledgedWrite() throws Exception {
     List<ProcessPeer> ours = Stream.generate(() -> start(LiveServer::startLean)).limit(3).toList();
     ProcessPeer redis = start(LaterPeers.REDIS_8::start);
     ProcessPeer valkey = start(LaterPeers.VALKEY_9::start);

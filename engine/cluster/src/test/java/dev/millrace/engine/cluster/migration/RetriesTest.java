@@ -26,7 +26,7 @@ class RetriesTest {
   }
 
   @Test
-  void shouldContinueWhileTheLagShrinksAndFailWhenItNoLongerDoes() {
+  void shouldFailOnceTheLagStopsShrinking() {
     long limit = Retries.STALLED_MILLIS_MAX;
     retries.lags(100, limit);
     retries.lags(200, 2 * limit - 1);

@@ -18,7 +18,7 @@ class SlotMoveFailuresTest {
   private static final int LAST = 8000;
 
   @Test
-  void shouldGoOnWithTheSourcesSuccessor() {
+  void shouldContinueTheMigrationAfterTheSourceFailsOver() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       Values.fill(cluster);
       Map<String, String> before = Values.digests(cluster);
@@ -58,7 +58,7 @@ class SlotMoveFailuresTest {
   }
 
   @Test
-  void shouldLeaveNothingOfAHalfCopyWhenTheTargetEnds() {
+  void shouldDeleteAPartialCopyAfterTheTargetFailsOver() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       Values.fill(cluster);
       Map<String, String> before = Values.digests(cluster);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class SlotMoveTest {
   @Test
-  void shouldMoveAllTypesAndALargeHashUnderWritesOfWhichNoneIsLostOrDoneTwice() throws Exception {
+  void shouldMigrateAllTypesWithoutLosingOrDuplicatingConcurrentWrites() throws Exception {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       Values.fill(cluster);
       Map<String, String> before = Values.digests(cluster);
@@ -58,7 +58,7 @@ class SlotMoveTest {
 
   @Test
   @Tag("long")
-  void shouldSpareTheMasterTheReadingWhenAReplicaIsToDoIt() {
+  void shouldCopyFromTheSourcesReplicaWhenRequested() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       cluster.run("SET", "string:1", "before");
       ProcessPeer replica = cluster.replica(cluster.first, LiveServer::startLean);

@@ -47,7 +47,7 @@ class StreamFilterTest {
 
   @ParameterizedTest
   @ValueSource(longs = 11)
-  void shouldDoEverythingOnceHoweverOftenTheStreamBreaksOff(long seed) throws IOException {
+  void shouldApplyEachCommandExactlyOnceAcrossReconnects(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     for (int slot = 0; slot < SlotHashing.SLOTS; slot++) {
       wanted.set(slot, random.nextBoolean());
@@ -85,9 +85,9 @@ class StreamFilterTest {
   @ParameterizedTest
   @ValueSource(longs = {12, 13})
   @Tag("long")
-  void shouldDoEverythingOnceHoweverOftenTheStreamBreaksOffWithTheRemainingSeeds(long seed)
+  void shouldApplyEachCommandExactlyOnceAcrossReconnectsWithMoreSeeds(long seed)
       throws IOException {
-    shouldDoEverythingOnceHoweverOftenTheStreamBreaksOff(seed);
+    shouldApplyEachCommandExactlyOnceAcrossReconnects(seed);
   }
 
   private void transaction(SplittableRandom random) {
@@ -120,7 +120,7 @@ class StreamFilterTest {
   }
 
   @Test
-  void shouldPassOverWhatIsNotForKeys() throws IOException {
+  void shouldSkipCommandsWithoutKeys() throws IOException {
     wanted.set(0, SlotHashing.SLOTS);
     filter.begin(0);
     take("SELECT", "0");
@@ -132,7 +132,7 @@ class StreamFilterTest {
   }
 
   @Test
-  void shouldRefuseWhatItCannotDivide() {
+  void shouldRejectOtherDatabasesAndUnknownCommands() {
     assertThatThrownBy(() -> take("SELECT", "1")).hasMessageContaining("database 1");
     filter.begin(0);
     assertThatThrownBy(() -> take("SOMETHING", "new")).hasMessageContaining("SOMETHING");

@@ -46,7 +46,7 @@ class TwoMastersTest {
   }
 
   @Test
-  void shouldAnswerTheCommandsAndAnnounceTheAddressesOfLaterVersions() {
+  void shouldSupportNewerClusterCommandsAndAnnouncedClientAddresses() {
     first.text("RPUSH", "b", "x", "y");
     first.text("MSET", "{b}x", 2, "{b}y", 1);
     first.text(

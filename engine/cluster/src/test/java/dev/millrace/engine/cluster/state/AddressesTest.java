@@ -34,7 +34,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldTakeNothingFromTheOtherNodesReply() {
+  void shouldIgnoreTheStateInAPongFromTheWrongNode() {
     assertThat(displaced.configEpoch()).isEqualTo(2);
     assertThat(member.known.currentEpoch).isEqualTo(3);
     assertThat(displaced.address()).isEqualTo(Address.UNKNOWN);
@@ -42,7 +42,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldDeclareItFailedAsSoonAsAQuorumAgrees() {
+  void shouldMarkTheDisplacedNodeFailedOnceAQuorumAgrees() {
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     assertThat(displaced.hasFailed()).isFalse();
 
@@ -52,7 +52,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldNeedNoQuorumAfterTheNodeTimeoutBecauseRedisNeverAgrees() {
+  void shouldSendFailWithoutAQuorumAfterTheTimeoutBecauseRedisSendsNoReports() {
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     member.failures.displaced(displaced, 3 * Member.TIMEOUT_MILLIS);
 
@@ -60,7 +60,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldNotDeclareItFailedFromAMinority() {
+  void shouldNotMarkTheDisplacedNodeFailedWhileInAMinority() {
     member.failures.suspect(third);
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     member.failures.displaced(displaced, 3 * Member.TIMEOUT_MILLIS);
@@ -69,7 +69,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldTakeANewAddressFromGossipButNotTheTakenOne() {
+  void shouldAcceptAGossipedAddressUnlessItIsTheReusedAddress() {
     gossip(taken, NodeFlag.MASTER);
     assertThat(displaced.hasAddress()).isFalse();
 

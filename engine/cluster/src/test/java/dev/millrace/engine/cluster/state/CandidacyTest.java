@@ -29,7 +29,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldAskAllMastersAfterAMomentAndTakeItsMastersPlaceWithMostVotes() {
+  void shouldRequestVotesAfterADelayAndWinWithAMajority() {
     assertThat(member.sentTo(voter)).containsExactly(PacketType.VOTE_REQUEST);
     assertThat(member.lastTo(voter).header().currentEpoch()).isEqualTo(4);
     member.candidacy.votedBy(voter, 4);
@@ -42,7 +42,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldNeedMostOfTheMastersThatItHasAskedWhateverBecomesOfThem() {
+  void shouldNotLowerTheQuorumWhenMastersLeaveDuringAnElection() {
     Member candidate = new Member("a");
     Node failed = candidate.master("b", 1, 1);
     Node first = candidate.master("c", 2, 2);
@@ -103,7 +103,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldAllowForTheTimeThatItsMasterHasBeenDown() {
+  void shouldDiscountTheMastersDowntimeFromTheDataAge() {
     member.host.ageMillis = 15_000;
     member.candidacy.votedBy(voter, 4);
     member.candidacy.votedBy(other, 4);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the CLUSTER subcommands that change state, and their Redis-compatible error messages. */
 class ChangesTest {
-  private static final String NOBODY = Member.id("z");
+  private static final String UNKNOWN_ID = Member.id("z");
 
   private final Member member = new Member("a");
   private final Changes changes = member.changes;
@@ -27,7 +27,7 @@ class ChangesTest {
   // Slots
 
   @Test
-  void shouldRefuseSlotsThatAreTakenFreeOrNamedTwice() {
+  void shouldRejectBusyUnassignedOrDuplicateSlots() {
     refuses("Slot 1 is already busy", () -> changes.slots().addSlots(0, 1));
     refuses("Slot 0 is already unassigned", () -> changes.slots().deleteSlots(0));
     refuses("Slot 0 specified multiple times", () -> changes.slots().addSlots(0, 0));
@@ -35,19 +35,19 @@ class ChangesTest {
   }
 
   @Test
-  void shouldRefuseToMoveWhatItDoesNotHaveOrToTakeWhatItHas() {
+  void shouldRejectSetslotWithTheWrongOwnerOrAnInvalidNode() {
     changes.slots().addSlots(0);
     refuses("I'm not the owner of hash slot 1", () -> changes.slots().moveSlot(1, other.id()));
     refuses("I'm already the owner of hash slot 0", () -> changes.slots().takeSlot(0, other.id()));
-    refuses("I don't know about node " + NOBODY, () -> changes.slots().moveSlot(0, NOBODY));
-    refuses("I don't know about node " + NOBODY, () -> changes.slots().takeSlot(1, NOBODY));
-    refuses("Unknown node " + NOBODY, () -> changes.slots().giveSlot(0, NOBODY));
+    refuses("I don't know about node " + UNKNOWN_ID, () -> changes.slots().moveSlot(0, UNKNOWN_ID));
+    refuses("I don't know about node " + UNKNOWN_ID, () -> changes.slots().takeSlot(1, UNKNOWN_ID));
+    refuses("Unknown node " + UNKNOWN_ID, () -> changes.slots().giveSlot(0, UNKNOWN_ID));
     refuses("Target node is not a master", () -> changes.slots().moveSlot(0, replica.id()));
     refuses("Target node is not a master", () -> changes.slots().giveSlot(0, replica.id()));
   }
 
   @Test
-  void shouldRefuseToGiveASlotAwayWhoseKeysItStillHas() {
+  void shouldRefuseToReassignASlotThatStillHasKeys() {
     changes.slots().addSlots(0);
     member.host.slotsWithKeys.set(0);
     refuses(
@@ -62,13 +62,13 @@ class ChangesTest {
   }
 
   @Test
-  void shouldRefuseToGiveAllSlotsAwayWhileItHasKeys() {
+  void shouldRejectFlushslotsWhileThereAreKeys() {
     member.host.slotsWithKeys.set(0);
     refuses("DB must be empty to perform CLUSTER FLUSHSLOTS.", changes.slots()::flushSlots);
   }
 
   @Test
-  void shouldTakeTheNextEpochForASlotThatHasArrivedAndTellAll() {
+  void shouldBumpTheEpochAndBroadcastAfterImportingASlot() {
     changes.slots().takeSlot(1, other.id());
     changes.slots().giveSlot(1, member.self.id());
     assertThat(slots.owner(1)).isEqualTo(member.self);
@@ -80,7 +80,7 @@ class ChangesTest {
   }
 
   @Test
-  void shouldFollowWhoeverGetsItsLastSlot() {
+  void shouldBecomeAReplicaOfTheNodeThatGetsItsLastSlot() {
     changes.slots().addSlots(0, 2);
     changes.slots().giveSlot(0, other.id());
     assertThat(member.self.isMaster()).isTrue();
@@ -91,7 +91,7 @@ class ChangesTest {
   // Epochs
 
   @Test
-  void shouldRefuseAnEpochUnlessItIsTheFirstOfAnIsolatedNode() {
+  void shouldAllowSetConfigEpochOnlyOnceAndOnlyOnALoneNode() {
     refuses("Invalid config epoch specified: -1", () -> changes.slots().setEpoch(-1));
     refuses(
         "The user can assign a config epoch only when the node does not know any other node.",
@@ -103,7 +103,7 @@ class ChangesTest {
   }
 
   @Test
-  void shouldTakeTheNextEpochOnlyWhereItHasNotTheGreatest() {
+  void shouldBumpTheEpochOnlyIfItIsNotAlreadyTheHighest() {
     assertThat(changes.slots().bumpEpoch()).isTrue();
     assertThat(changes.slots().bumpEpoch()).isFalse();
     assertThat(member.self.configEpoch()).isEqualTo(6);
@@ -112,7 +112,7 @@ class ChangesTest {
   // Nodes
 
   @Test
-  void shouldRefuseToMeetWhatIsNoAddress() {
+  void shouldRejectMeetWithAnInvalidAddress() {
     refuses(
         "Invalid node address specified: nowhere:6379",
         () -> changes.meet("", 6379, 16379, "nowhere:6379"));
@@ -122,16 +122,16 @@ class ChangesTest {
   }
 
   @Test
-  void shouldRefuseToForgetItselfItsMasterAndNobody() {
+  void shouldRefuseToForgetItselfItsMasterOrAnUnknownNode() {
     changes.replicate(other.id());
-    refuses("Unknown node " + NOBODY, () -> changes.forget(NOBODY));
+    refuses("Unknown node " + UNKNOWN_ID, () -> changes.forget(UNKNOWN_ID));
     refuses("I tried hard but I can't forget myself...", () -> changes.forget(member.self.id()));
     refuses("Can't forget my master!", () -> changes.forget(other.id()));
   }
 
   @Test
-  void shouldRefuseToFollowUnlessItIsEmptyAndTheOtherAMaster() {
-    refuses("Unknown node " + NOBODY, () -> changes.replicate(NOBODY));
+  void replicateShouldRequireAnEmptyNodeAndAMasterAsTarget() {
+    refuses("Unknown node " + UNKNOWN_ID, () -> changes.replicate(UNKNOWN_ID));
     refuses("Can't replicate myself", () -> changes.replicate(member.self.id()));
     refuses("I can only replicate a master, not a replica.", () -> changes.replicate(replica.id()));
     changes.slots().addSlots(0);
@@ -141,7 +141,7 @@ class ChangesTest {
   }
 
   @Test
-  void shouldRefuseAFailoverThatHasNothingToReplace() {
+  void shouldRejectFailoverWithoutAUsableMaster() {
     refuses(
         "You should send CLUSTER FAILOVER to a replica", () -> changes.failover(Failover.AGREED));
     changes.replicate(other.id());
@@ -155,7 +155,7 @@ class ChangesTest {
   }
 
   @Test
-  void shouldTakeItsMastersPlaceWithoutAskingWhenToldTo() {
+  void takeoverShouldPromoteWithoutAnElection() {
     changes.replicate(other.id());
     changes.failover(Failover.TAKEN);
     member.durable.run();
@@ -166,7 +166,7 @@ class ChangesTest {
   }
 
   @Test
-  void shouldRefuseToBecomeNewWhileAMasterHasKeys() {
+  void shouldRejectResetOnAMasterWithKeys() {
     member.host.slotsWithKeys.set(0);
     refuses(
         "CLUSTER RESET can't be called with master nodes containing keys",
@@ -174,7 +174,7 @@ class ChangesTest {
   }
 
   @Test
-  void shouldKnowNobodyAfterAResetAndBeAnotherNodeAfterAHardOne() {
+  void resetShouldForgetAllNodesAndHardResetShouldChangeTheId() {
     changes.slots().addSlots(0);
     changes.reset(false);
     assertThat(member.known.nodes.all()).containsExactly(member.self);
@@ -187,11 +187,11 @@ class ChangesTest {
 
   @Test
   void shouldAcceptForgettingANodeThatGossipHasRemovedAlready() {
-    member.known.nodes.ban(NOBODY, 2);
-    changes.forget(NOBODY);
-    assertThat(member.known.nodes.forgotten()).containsEntry(NOBODY, 2L);
+    member.known.nodes.ban(UNKNOWN_ID, 2);
+    changes.forget(UNKNOWN_ID);
+    assertThat(member.known.nodes.forgotten()).containsEntry(UNKNOWN_ID, 2L);
     member.world.pass(2_001);
-    refuses("Unknown node " + NOBODY, () -> changes.forget(NOBODY));
+    refuses("Unknown node " + UNKNOWN_ID, () -> changes.forget(UNKNOWN_ID));
   }
 
   @Test

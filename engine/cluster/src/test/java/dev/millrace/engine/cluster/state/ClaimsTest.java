@@ -13,21 +13,21 @@ class ClaimsTest {
   private final Node claimant = member.master("c", 6, 3);
 
   @Test
-  void shouldGiveASlotToWhoeverClaimsItByTheGreaterEpoch() {
+  void shouldAssignASlotToTheClaimantWithTheHigherEpoch() {
     member.claims.heard(claimant, 6, Member.slots(1, 3));
     assertThat(slots.owner(1)).isEqualTo(claimant);
     assertThat(slots.owner(2)).isEqualTo(old);
   }
 
   @Test
-  void shouldNotBelieveAClaimByASmallerOrTheSameEpoch() {
+  void shouldIgnoreAClaimWithALowerOrEqualEpoch() {
     member.claims.heard(claimant, 4, Member.slots(1, 3));
     member.claims.heard(claimant, 5, Member.slots(1, 3));
     assertThat(slots.owner(1)).isEqualTo(old);
   }
 
   @Test
-  void shouldLeaveASlotWithWhoeverClaimsItNoMoreUntilAnotherDoes() {
+  void shouldKeepTheOwnerOfAnUnclaimedSlotUntilAnotherNodeClaimsIt() {
     member.claims.heard(old, 5, Member.slots(2));
     assertThat(slots.owner(1)).isEqualTo(old);
     member.claims.heard(claimant, 4, Member.slots(1, 3));
@@ -35,14 +35,14 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldLeaveASlotToTheUserWhoIsMovingItHere() {
+  void shouldIgnoreClaimsToAnImportingSlot() {
     slots.take(1, old);
     member.claims.heard(claimant, 6, Member.slots(1, 3));
     assertThat(slots.owner(1)).isEqualTo(old);
   }
 
   @Test
-  void shouldFollowWhoeverHasTakenAllItsSlots() {
+  void shouldBecomeAReplicaOfTheNodeThatTookAllItsSlots() {
     member.has(member.self, 1, 7, 8);
     member.claims.heard(claimant, 6, Member.slots(3, 7));
     assertThat(member.self.isMaster()).isTrue();
@@ -52,14 +52,14 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldDeleteKeysThatAreAnothersByNowWhileItHasSlotsOfItsOwn() {
+  void shouldDeleteTheKeysOfLostSlotsIfOtherSlotsRemain() {
     member.has(member.self, 1, 7, 8, 9);
     member.claims.heard(claimant, 6, Member.slots(3, 7, 8));
     assertThat(member.host.dropped).isEqualTo(Member.slots(7, 8));
   }
 
   @Test
-  void shouldTellWhoeverIsMistakenWhoseTheSlotsAre() {
+  void shouldSendUpdateToANodeWithAStaleClaim() {
     member.claims.correct(old, 5, Member.slots(1, 2, 3));
     assertThat(member.sentTo(old)).containsExactly(PacketType.UPDATE);
     assertThat(member.lastTo(old).body())
@@ -69,7 +69,7 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldFindAnOwnerForEverySlotThatHasKeysWhenItStarts() {
+  void shouldClaimOrImportEverySlotWithKeysAtStartup() {
     member.host.slotsWithKeys.set(1);
     member.host.slotsWithKeys.set(9);
     member.claims.compareWithKeys();

@@ -25,7 +25,7 @@ class DurableStateTest {
   }
 
   @Test
-  void shouldKeepBackWhatPromisesUntilItIsOnDisk() {
+  void shouldHoldMessagesUntilCriticalStateIsOnDisk() {
     promise("first");
     durable.whenKept(() -> done.add("whatever is said after it"));
     assertThat(done).isEmpty();
@@ -36,7 +36,7 @@ class DurableStateTest {
   }
 
   @Test
-  void shouldWaitForAPromiseThatWasMadeWhileAnotherWasWritten() {
+  void shouldAlsoWaitForACriticalChangeMadeDuringAWrite() {
     promise("first");
     promise("second");
     assertThat(world.written).isEqualTo("first");
@@ -48,14 +48,14 @@ class DurableStateTest {
   }
 
   @Test
-  void shouldNotKeepAnythingBackForWhatIsOnlyGoodToKnow() {
+  void shouldNotHoldMessagesForNonCriticalChanges() {
     durable.changed();
     durable.whenKept(() -> done.add("said"));
     assertThat(done).containsExactly("said");
   }
 
   @Test
-  void shouldSayNothingWhileTheDiskFailsAndTryAgainEverySecond() {
+  void shouldHoldMessagesAndRetryEverySecondWhileTheDiskFails() {
     promise("first");
     world.endWrite("No space left");
     world.written = "";
@@ -71,7 +71,7 @@ class DurableStateTest {
   }
 
   @Test
-  void shouldTellWhoeverWantsItSavedHowThatWent() {
+  void shouldReportTheResultOfASaveToTheCaller() {
     durable.save(failure -> done.add("failure " + failure));
     world.endWrite("No space left");
     durable.save(failure -> done.add("failure " + failure));

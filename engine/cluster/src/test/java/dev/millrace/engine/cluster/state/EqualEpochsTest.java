@@ -31,7 +31,7 @@ class EqualEpochsTest {
   }
 
   @Test
-  void shouldFollowItsOwnReplicaThatWasElectedInThatEpoch() {
+  void shouldFollowItsOwnReplicaIfElectedInTheSameEpoch() {
     Node successor = member.replica("b", member.self);
 
     claimedBy(successor, "b", 7);
@@ -48,7 +48,7 @@ class EqualEpochsTest {
   }
 
   @Test
-  void shouldTakeANewEpochAgainstAnyOtherMaster() {
+  void shouldBumpItsEpochOnACollisionWithAnotherMaster() {
     claimedBy(member.master("b", 2), "b", 7);
 
     assertThat(member.known.slots.owner(1)).isSameAs(member.self);

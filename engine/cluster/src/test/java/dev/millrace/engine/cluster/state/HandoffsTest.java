@@ -41,7 +41,7 @@ class HandoffsTest {
   }
 
   @Test
-  void shouldClaimOnlyAfterAMajorityHasHeardOfEveryEpochOfTheHandoff() {
+  void shouldClaimOnlyAfterAMajorityHasSeenAllReservedEpochs() {
     handoffs.reserveEpochs();
     assertThat(claim()).isFalse();
     answer(third);
@@ -67,7 +67,7 @@ class HandoffsTest {
   }
 
   @Test
-  void shouldHearEveryMasterAgainIfTheSourceMayHaveFencedTheClaim() {
+  void shouldRecheckAllMastersIfTheSourceMayHaveFencedTheClaim() {
     long epoch = reserveEpochs();
     assertThat(claim()).isTrue();
     answer(third);

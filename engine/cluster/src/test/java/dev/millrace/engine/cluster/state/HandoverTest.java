@@ -22,12 +22,12 @@ class HandoverTest {
   }
 
   /** Simulates the master replying immediately that writes are paused at {@code offset}. */
-  private void answers(long offset) {
+  private void masterPausedAt(long offset) {
     handover.masterStands(offset, member.world.now());
   }
 
   @Test
-  void shouldHoldWritesAndSaySoWhileAReplicaTakesOver() {
+  void shouldPauseWritesAndSetThePausedFlagDuringAManualFailover() {
     Node replica = member.replica("b", member.self);
     handover.askedBy(replica, Objects.requireNonNull(replica.to()));
     assertThat(member.host.holdsWrites).isTrue();
@@ -39,7 +39,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldLetWritesRunAgainWhenTheReplicaDoesNotTakeOver() {
+  void shouldResumeWritesWhenTheFailoverTimesOut() {
     Node replica = member.replica("b", member.self);
     handover.askedBy(replica, Objects.requireNonNull(replica.to()));
     member.world.pass(LIMIT_MILLIS);
@@ -51,10 +51,10 @@ class HandoverTest {
   }
 
   @Test
-  void shouldBeReadyOnceTheReplicaHasAllThatItsMasterHad() {
+  void shouldBeReadyOnceTheReplicaReachesTheMastersOffset() {
     Node master = beginAsReplica();
     assertThat(member.sentTo(master)).containsExactly(PacketType.HANDOVER, PacketType.PING);
-    answers(100);
+    masterPausedAt(100);
     member.host.offset = 99;
     handover.advance();
     assertThat(handover.isReady()).isFalse();
@@ -64,11 +64,11 @@ class HandoverTest {
   }
 
   @Test
-  void shouldNotTakeItsPlaceInAnotherMastersStreamForOneInThis() {
+  void shouldIgnoreAnOffsetFromAPreviousMaster() {
     member.host.offset = 200;
     member.host.linkUp = false;
     beginAsReplica();
-    answers(100);
+    masterPausedAt(100);
     assertThat(handover.isReady()).isFalse();
     member.host.offset = 100;
     member.host.linkUp = true;
@@ -77,7 +77,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldNotReplaceAMasterThatMayHaveStartedAgainSinceItAnswered() {
+  void shouldNotFailOverIfTheMasterMayHaveRestartedSinceItsReply() {
     beginAsReplica();
     long askedMillis = member.world.now();
     member.world.pass(1_800);
@@ -85,12 +85,12 @@ class HandoverTest {
     assertThat(handover.isReady()).isTrue();
     member.world.pass(1);
     assertThat(handover.isReady()).isFalse();
-    answers(0);
+    masterPausedAt(0);
     assertThat(handover.isReady()).isTrue();
   }
 
   @Test
-  void shouldNotReplaceAMasterThatWaitsNoMoreAfterAStandstillOfItsOwn() {
+  void shouldNotFailOverIfTheReplicaStalledPastTheDeadline() {
     handover.force();
     member.world.pass(LIMIT_MILLIS);
     assertThat(handover.isReady()).isTrue();
@@ -99,9 +99,9 @@ class HandoverTest {
   }
 
   @Test
-  void shouldGiveUpAfterAWhile() {
+  void shouldAbortTheFailoverAfterTheTimeout() {
     beginAsReplica();
-    answers(0);
+    masterPausedAt(0);
     assertThat(handover.isReady()).isTrue();
     member.world.pass(LIMIT_MILLIS + 1);
     handover.advance();
@@ -119,7 +119,7 @@ class HandoverTest {
   void shouldBeReadyAlthoughTheShardHasBeenIdle() {
     member.host.silenceMillis = 9_000;
     beginAsReplica();
-    answers(0);
+    masterPausedAt(0);
     assertThat(handover.isReady()).isTrue();
   }
 

@@ -42,12 +42,12 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldStillRefuseAfterItsOwnRestart() throws NodesFileException {
+  void shouldStillRejectAStaleMasterAfterARestart() throws NodesFileException {
     assertThat(member.restarted().masterData.checked(master.id(), Finding.BEHIND)).isTrue();
   }
 
   @Test
-  void shouldRollBackOnceItHearsThatTheMasterWasPromotedAgain() {
+  void shouldRollBackIfTheMasterWasPromotedAgain() {
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
 
     master.configEpoch = 8;
@@ -58,7 +58,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldKeepUpWithTheEpochWhileItIsInSync() {
+  void shouldTrackTheMastersEpochWhileInSync() {
     master.configEpoch = 8;
     member.roles.lookAtMaster();
 
@@ -84,7 +84,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldNeitherRollBackNorTakeOverIfBothHaveWritesOfTheirOwn() {
+  void shouldNeitherRollBackNorTakeOverAfterDivergence() {
     requireNonNull(master.to()).answers++;
     assertThat(data.checked(master.id(), Finding.DIVERGED)).isTrue();
 
@@ -98,7 +98,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldAcceptAMasterThatHasItsDataBackButNotAnEmptiedOne() {
+  void shouldAcceptARecoveredMasterUnlessItWasSeenEmpty() {
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
     assertThat(data.checked(master.id(), Finding.INTACT)).isFalse();
 
@@ -107,7 +107,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldReplaceAMasterThatRestartedFromBeforeItsPromotion() {
+  void shouldReplaceAMasterRestoredToItsPrePromotionState() {
     member.answeredAsReplica(master, member.self, 1);
     pass(1_000);
     member.answeredAsReplica(master, member.self, 5);
@@ -119,7 +119,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldReplaceSuchAMasterEvenIfItsFormerMasterHasBeenRemoved() {
+  void shouldReplaceARestoredMasterEvenIfItsFormerMasterWasRemoved() {
     Node removed = member.master("d", 1);
     member.known.forget(removed);
 
@@ -149,7 +149,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldHaveItsFirstSyncOnlyWithTheLinkUpAndAtTheMastersOffset() {
+  void theFirstSyncShouldCompleteOnlyWhenConnectedAndCaughtUp() {
     master.offset = 100;
     requireNonNull(master.to()).answers++;
     member.host.offset = 99;
@@ -180,7 +180,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldBelieveAMasterThatFollowsItsReplicaUnderAHigherEpoch() {
+  void shouldAcceptTheMastersDemotionWithAHigherEpoch() {
     member.answeredAsReplica(master, member.self, 7);
     pass(1_000);
     member.answeredAsReplica(master, member.self, 7);

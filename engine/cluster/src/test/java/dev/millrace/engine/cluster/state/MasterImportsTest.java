@@ -52,7 +52,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void shouldKnowTheImportsAfterARestartUntilTheyEnd() throws NodesFileException {
+  void shouldPersistUnfinishedImportsAcrossARestart() throws NodesFileException {
     imports.heard("ESTABLISH SOURCE c NAME One SLOTSRANGE 2 3 5 5");
     imports.heard("CONF ASM-TASK two:c:b:import:none:6-6");
 

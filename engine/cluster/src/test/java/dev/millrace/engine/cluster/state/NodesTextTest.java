@@ -40,7 +40,7 @@ class NodesTextTest {
   }
 
   @Test
-  void shouldReadWhatRedisHasWritten() throws NodesFileException {
+  void shouldParseANodesConfWrittenByRedis() throws NodesFileException {
     Knowledge known = read(FILE);
     Node self = known.self();
     assertThat(self.id()).isEqualTo(REPLICA);
@@ -60,7 +60,7 @@ class NodesTextTest {
   }
 
   @Test
-  void shouldReadWhatItHasWritten() throws NodesFileException {
+  void shouldRoundTripNodesConf() throws NodesFileException {
     String written = new NodesText(read(FILE), false).file();
     assertThat(new NodesText(read(written), false).file()).isEqualTo(written);
     assertThat(written)
@@ -76,7 +76,7 @@ class NodesTextTest {
   }
 
   @Test
-  void shouldReadAFileAsPeopleSaveIt() throws NodesFileException {
+  void shouldTolerateBomCrlfTabsAndBlankLines() throws NodesFileException {
     String saved =
         "\uFEFF" + FILE.replace("\n", "\r\n").replace(" connected", "\tconnected") + "\n";
     assertThat(new NodesText(read(saved), false).file())
@@ -84,7 +84,7 @@ class NodesTextTest {
   }
 
   @Test
-  void shouldPassOverWhatLaterVersionsAdd() throws NodesFileException {
+  void shouldTolerateFieldsFromNewerVersions() throws NodesFileException {
     String later =
         FILE.replace(
             "@17004 ", "@17004,,tls-port=0,shard-id=95b08a2b4d0a0f0a2a2dcb1b5f3a0e1d2c3b4a59 ");
@@ -102,14 +102,14 @@ class NodesTextTest {
         "lastVoteEpoch 5 | lastVoteEpoch | line 4: a value is missing",
         "07c37d | 07C37D | line 1: 07C37Dfeb235213a872192d90877d0cd55635b91 is not a valid node ID"
       })
-  void shouldNameTheLineAndWhatIsWrongWithIt(String good, String bad, String message) {
+  void shouldReportTheLineAndCauseOfAParseError(String good, String bad, String message) {
     assertThatExceptionOfType(NodesFileException.class)
         .isThrownBy(() -> read(FILE.replaceFirst(good, bad)))
         .withMessage(message);
   }
 
   @Test
-  void shouldShowSlotsAsFewRanges() {
+  void shouldMergeAdjacentSlotsIntoRanges() {
     Knowledge known = new Knowledge(new StillWorld(), new QuietHost());
     Node node = new Node(MASTER, java.util.Set.of(NodeFlag.MASTER, NodeFlag.MYSELF), 0);
     known.nodes.self(node);

@@ -27,7 +27,7 @@ class OpenSlotsTest {
   }
 
   @Test
-  void shouldContinueWithTheSuccessorOfTheOtherMaster() {
+  void shouldContinueMigrationsAfterThePeerFailsOver() {
     member.has(member.self, 1, 7);
     slots.take(1, failed);
     slots.move(7, failed);

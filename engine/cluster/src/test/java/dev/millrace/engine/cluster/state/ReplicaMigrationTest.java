@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** A replica with a sibling, and a master that has lost its only replica. */
 class ReplicaMigrationTest {
-  private static final int PATIENCE_MILLIS = 5_000;
+  private static final int DELAY_MILLIS = 5_000;
 
   private final Member member = new Member("b");
   private final Node master = member.master("m", 1, 1);
@@ -33,45 +33,45 @@ class ReplicaMigrationTest {
   }
 
   @Test
-  void shouldGoToAMasterThatHasNoReplicaLeftForAWhile() {
-    assertThat(masterAfter(PATIENCE_MILLIS)).isEqualTo(master);
+  void shouldMigrateToAnOrphanedMasterAfterTheDelay() {
+    assertThat(masterAfter(DELAY_MILLIS)).isEqualTo(master);
     assertThat(masterAfter(1)).isEqualTo(orphan);
     assertThat(member.host.follows).isEqualTo(orphan.address().ip());
   }
 
   @Test
-  void shouldBeginToWaitAnewWhenTheReplicaWasBackInBetween() {
-    assertThat(masterAfter(PATIENCE_MILLIS)).isEqualTo(master);
+  void shouldRestartTheDelayIfTheLostReplicaBrieflyRecovers() {
+    assertThat(masterAfter(DELAY_MILLIS)).isEqualTo(master);
     lost.set(NodeFlag.FAILED, false);
     assertThat(masterAfter(1)).isEqualTo(master);
     lost.set(NodeFlag.FAILED, true);
-    assertThat(masterAfter(PATIENCE_MILLIS)).isEqualTo(master);
+    assertThat(masterAfter(DELAY_MILLIS)).isEqualTo(master);
   }
 
   @Test
-  void shouldLeaveItToASiblingWithASmallerId() {
+  void shouldNotMigrateIfASiblingHasASmallerId() {
     member.replica("a", master);
-    assertThat(masterAfter(PATIENCE_MILLIS + 1)).isEqualTo(master);
+    assertThat(masterAfter(DELAY_MILLIS + 1)).isEqualTo(master);
   }
 
   @Test
-  void shouldStayWhenTooFewWouldBeLeft() {
+  void shouldRespectTheMigrationBarrier() {
     sibling.set(NodeFlag.SUSPECTED, true);
-    assertThat(masterAfter(PATIENCE_MILLIS + 1)).isEqualTo(master);
+    assertThat(masterAfter(DELAY_MILLIS + 1)).isEqualTo(master);
   }
 
   @Test
-  void shouldStayWhereTheMostReplicasAreNotItsSiblings() {
+  void shouldNotMigrateIfAnotherMasterHasMoreReplicas() {
     Node rich = member.master("n", 3, 3);
     member.replica("x", rich);
     member.replica("y", rich);
     member.replica("z", rich);
-    assertThat(masterAfter(PATIENCE_MILLIS + 1)).isEqualTo(master);
+    assertThat(masterAfter(DELAY_MILLIS + 1)).isEqualTo(master);
   }
 
   @Test
-  void shouldNotGoToAMasterThatNeverHadAReplica() {
+  void shouldNotMigrateToAMasterThatNeverHadAReplica() {
     orphan.set(NodeFlag.TAKES_REPLICAS, false);
-    assertThat(masterAfter(PATIENCE_MILLIS + 1)).isEqualTo(master);
+    assertThat(masterAfter(DELAY_MILLIS + 1)).isEqualTo(master);
   }
 }

@@ -22,12 +22,12 @@ class RestoredPeersTest {
   }
 
   @Test
-  void shouldNoticeAMasterFromBeforeItsPromotion() {
+  void shouldDetectAMasterRestoredToBeforeItsPromotion() {
     assertThat(forgotten("c", 1, Member.slots(1, 2))).isEqualTo(2);
   }
 
   @Test
-  void shouldNoticeAMasterFromBeforeItReceivedASlot() {
+  void shouldDetectAMasterRestoredToBeforeASlotImport() {
     assertThat(forgotten("", 4, Member.slots(1))).isOne();
   }
 

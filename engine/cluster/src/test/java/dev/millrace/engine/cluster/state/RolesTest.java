@@ -15,7 +15,7 @@ class RolesTest {
   private final Node other = member.master("c", 2, 2);
 
   @Test
-  void shouldFollowTheMasterOfAMasterThatIsAReplicaByNow() {
+  void shouldFollowTheNewMasterWhenItsMasterBecomesAReplica() {
     member.roles.follow(master);
     member.roles.lookAtMaster();
     assertThat(member.self.master()).isEqualTo(master);
@@ -34,7 +34,7 @@ class RolesTest {
   }
 
   @Test
-  void shouldTakeWritesInItsMastersPlaceOnlyOnceThatIsOnDisk() {
+  void shouldAcceptWritesOnlyAfterThePromotionIsOnDisk() {
     member.roles.follow(master);
     member.world.slowDisk();
     member.roles.replaceMaster();
@@ -46,7 +46,7 @@ class RolesTest {
   }
 
   @Test
-  void shouldTakeNoWritesWhenItFollowsAnotherByThen() {
+  void shouldStayAReplicaIfDemotedBeforeThePromotionIsOnDisk() {
     member.roles.follow(master);
     member.world.slowDisk();
     member.roles.replaceMaster();
@@ -63,7 +63,7 @@ class RolesTest {
   }
 
   @Test
-  void shouldFollowItsMasterToWhereOthersReachIt() {
+  void shouldUpdateTheMastersAddressFromGossip() {
     member.roles.follow(master);
     master.set(NodeFlag.SUSPECTED, true);
     Address elsewhere = master.address().at("10.0.0.200");
@@ -95,7 +95,7 @@ class RolesTest {
   }
 
   @Test
-  void shouldAskForVotesAgainstAMasterThatHasLostItsDataUntilToldToFollowIt() {
+  void shouldTryToReplaceAnEmptiedMasterUntilClusterReplicate() {
     Member replica = new Member("a");
     Node master = replica.master("b", 1, 1);
     replica.roles.follow(master);

@@ -22,30 +22,30 @@ class VotesTest {
     other.set(NodeFlag.FAILED, true);
   }
 
-  private void asks(Node candidate, long epoch) {
-    asks(candidate, epoch, false);
+  private void requestVote(Node candidate, long epoch) {
+    requestVote(candidate, epoch, false);
   }
 
-  private void asks(Node candidate, long epoch, boolean forced) {
+  private void requestVote(Node candidate, long epoch, boolean forced) {
     voter.known.heardOf(epoch);
     voter.votes.asked(candidate, Member.request(candidate, epoch, forced));
     voter.durable.run();
   }
 
   @Test
-  void shouldGiveOneVoteInAnEpoch() {
-    asks(replica, 4);
-    asks(cousin, 4);
+  void shouldVoteOncePerEpoch() {
+    requestVote(replica, 4);
+    requestVote(cousin, 4);
     assertThat(voter.sentTo(replica)).containsExactly(PacketType.VOTE);
     assertThat(voter.sentTo(cousin)).isEmpty();
-    asks(cousin, 5);
+    requestVote(cousin, 5);
     assertThat(voter.sentTo(cousin)).containsExactly(PacketType.VOTE);
   }
 
   @Test
-  void shouldVoteOnlyOnceThatIsOnDisk() {
+  void shouldPersistAVoteBeforeSendingIt() {
     voter.world.slowDisk();
-    asks(replica, 4);
+    requestVote(replica, 4);
     assertThat(voter.world.written).endsWith("lastVoteEpoch 4\n");
     assertThat(voter.sentTo(replica)).isEmpty();
     voter.world.endWrite(null);
@@ -53,34 +53,34 @@ class VotesTest {
   }
 
   @Test
-  void shouldNotVoteInAnEpochThatIsOver() {
+  void shouldNotVoteInAStaleEpoch() {
     voter.known.heardOf(5);
-    asks(replica, 4);
+    requestVote(replica, 4);
     assertThat(voter.sentTo(replica)).isEmpty();
   }
 
   @Test
-  void shouldVoteAgainstAMasterThatIsUpOnlyWhenAUserWantsThat() {
+  void shouldVoteAgainstAHealthyMasterOnlyInAManualFailover() {
     master.set(NodeFlag.FAILED, false);
-    asks(replica, 4);
+    requestVote(replica, 4);
     assertThat(voter.sentTo(replica)).isEmpty();
-    asks(replica, 4, true);
+    requestVote(replica, 4, true);
     assertThat(voter.sentTo(replica)).containsExactly(PacketType.VOTE);
   }
 
   @Test
-  void shouldLeaveTheOneItVotedForSomeTimeToTakeOver() {
-    asks(replica, 4);
+  void shouldNotVoteForASiblingWithinTwoNodeTimeouts() {
+    requestVote(replica, 4);
     voter.world.pass(2 * Member.TIMEOUT_MILLIS - 1);
-    asks(sibling, 5);
+    requestVote(sibling, 5);
     assertThat(voter.sentTo(sibling)).isEmpty();
     voter.world.pass(1);
-    asks(sibling, 5);
+    requestVote(sibling, 5);
     assertThat(voter.sentTo(sibling)).containsExactly(PacketType.VOTE);
   }
 
   @Test
-  void shouldNotVoteForWhoeverClaimsASlotThatHasGoneToAnotherMeanwhile() {
+  void shouldNotVoteForACandidateWithAStaleSlotClaim() {
     var outdated = Member.request(replica, 4, false);
     voter.has(voter.master("g", 4), 4, 2);
     voter.votes.asked(replica, outdated);
@@ -88,10 +88,10 @@ class VotesTest {
   }
 
   @Test
-  void shouldNotVoteForAMasterOrAReplicaOfNobodyKnown() {
-    asks(other, 4);
+  void shouldNotVoteForAMasterOrAReplicaWithAnUnknownMaster() {
+    requestVote(other, 4);
     sibling.follows(null);
-    asks(sibling, 4);
+    requestVote(sibling, 4);
     assertThat(voter.sentTo(other)).isEmpty();
     assertThat(voter.sentTo(sibling)).isEmpty();
   }
@@ -99,14 +99,14 @@ class VotesTest {
   @Test
   void shouldNotVoteWithoutSlots() {
     voter.known.slots.free(0);
-    asks(replica, 4);
+    requestVote(replica, 4);
     assertThat(voter.sentTo(replica)).isEmpty();
   }
 
   @Test
   void shouldVoteForManualFailoversInQuickSuccession() {
-    asks(replica, 4, true);
-    asks(replica, 5, true);
+    requestVote(replica, 4, true);
+    requestVote(replica, 5, true);
     assertThat(voter.sentTo(replica)).containsExactly(PacketType.VOTE, PacketType.VOTE);
   }
 }

@@ -24,12 +24,12 @@ class ExtensionsTest {
   }
 
   @Test
-  void shouldReadWhatItWrites() {
+  void shouldRoundTripAllExtensions() {
     assertThat(transmitted(ALL)).isEqualTo(ALL);
   }
 
   @Test
-  void shouldExchangeEverythingWithItsLikeAfterThreePackets() {
+  void shouldSendAllExtensionsToAMillracePeerByTheThirdPacket() {
     Dialect heard = Dialect.UNKNOWN;
     for (int packet = 0; packet < 2; packet++) {
       heard = transmitted(ALL.limitedTo(heard)).dialect();

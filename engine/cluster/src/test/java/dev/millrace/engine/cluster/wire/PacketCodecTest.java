@@ -47,7 +47,7 @@ class PacketCodecTest {
 
   @ParameterizedTest
   @MethodSource("recorded")
-  void shouldWriteWhatItReadsByteByByteAsRedisDoes(String name) throws IOException {
+  void shouldRoundTripRecordedRedisPacketsExactly(String name) throws IOException {
     byte[] theirs = bytes(name);
     assertThat(PacketCodec.encode(packet(name))).isEqualTo(theirs);
     ByteBuffer head = ByteBuffer.wrap(theirs);
@@ -55,7 +55,7 @@ class PacketCodecTest {
   }
 
   @Test
-  void shouldTellOfTheSenderAndOfOthers() throws IOException {
+  void shouldDecodeTheHeaderAndGossipOfAPing() throws IOException {
     Packet ping = packet("ping");
     assertThat(ping.type()).isEqualTo(PacketType.PING);
     Header header = ping.header();
@@ -73,7 +73,7 @@ class PacketCodecTest {
   }
 
   @Test
-  void shouldTellWhatIsMarked() throws IOException {
+  void shouldDecodeMessageFlagsAndTheHostName() throws IOException {
     assertThat(packet("ping-of-a-paused-master").header().paused()).isTrue();
     assertThat(packet("forced-vote-request").header().forced()).isTrue();
     assertThat(packet("pong-with-a-hostname").body())
@@ -84,7 +84,7 @@ class PacketCodecTest {
   }
 
   @Test
-  void shouldReadMessagesAndClaims() throws IOException {
+  void shouldDecodePublishAndUpdatePackets() throws IOException {
     assertThat(packet("publish").body())
         .isInstanceOfSatisfying(
             Body.Message.class,
@@ -102,7 +102,7 @@ class PacketCodecTest {
   }
 
   @Test
-  void shouldPassOverWhatIsOfAnotherLengthTypeOrVersion() throws IOException {
+  void shouldIgnorePacketsWithAWrongLengthTypeOrVersion() throws IOException {
     byte[] longer = java.util.Arrays.copyOf(bytes("fail"), bytes("fail").length + 8);
     ByteBuffer.wrap(longer).putInt(4, longer.length);
     assertThat(PacketCodec.decode(longer)).isNull();
@@ -117,7 +117,7 @@ class PacketCodecTest {
   }
 
   @Test
-  void shouldTakeNoTextThatCouldBeSomethingElse() {
+  void shouldDropInvalidAddressesNodeIdsAndHostNames() {
     Header header =
         new Header(
             "a".repeat(40),
@@ -145,7 +145,7 @@ class PacketCodecTest {
    */
   @ParameterizedTest
   @MethodSource("recorded")
-  void shouldReadOrPassOverWhatIsDamaged(String name) throws IOException {
+  void shouldDecodeOrIgnoreCorruptPackets(String name) throws IOException {
     byte[] whole = bytes(name);
     SplittableRandom random = new SplittableRandom(name.hashCode());
     int read = 0;
@@ -167,7 +167,7 @@ class PacketCodecTest {
   }
 
   @Test
-  void shouldHaveItsTextsInOneByteEach() {
+  void shouldRoundTripBinaryPayloadsAndExtremeHeaderValues() {
     Body.Message message =
         new Body.Message("é".getBytes(StandardCharsets.UTF_8), new byte[] {0, -1, 10});
     Header header =

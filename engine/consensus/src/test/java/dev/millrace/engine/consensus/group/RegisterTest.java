@@ -32,7 +32,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldLetOneNodeBeginAGroupAndRepeatItself() {
+  void shouldLetOnlyOneNodeBootstrapAGroupAndAcceptItsRetry() {
     assertThat(lead(2, A)).isFalse();
     assertThat(lead(1, A)).isTrue();
     assertThat(lead(1, A)).isTrue();
@@ -41,7 +41,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldNameOnlyMembersAndOneInAnEpoch() {
+  void shouldElectOnlyMembersAndOneLeaderPerEpoch() {
     assertThat(lead(1, A)).isTrue();
     assertThat(lead(2, B)).isFalse();
     assertThat(admit(A, group().version(), B)).isTrue();
@@ -57,7 +57,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldKnowWhoHasMostAmongThoseThatLostTheirLeader() {
+  void shouldRecordCandidateOffsetsOnlyForMembersInTheCurrentEpoch() {
     assertThat(lead(1, A)).isTrue();
     assertThat(admit(A, group().version(), B)).isTrue();
     assertThat(register.decide(new Proposal.Stand("g", "id", 1, "b", 7)).granted()).isTrue();
@@ -71,7 +71,7 @@ class RegisterTest {
    * admitting C late would let C be elected without those writes.
    */
   @Test
-  void shouldRefuseWhatAnEarlierIncarnationOfTheLeaderHasProposed() {
+  void shouldRejectProposalsFromAnEarlierIncarnationOfTheLeader() {
     assertThat(lead(1, A)).isTrue();
     long version = group().version();
     Leader again = new Leader("a", 2, A.address());
@@ -85,7 +85,7 @@ class RegisterTest {
 
   /** The leader has since dismissed the node, and no longer waits for its ACKs. */
   @Test
-  void shouldRefuseAProposalThatComesAfterALaterOne() {
+  void shouldRejectAProposalWithAStaleVersion() {
     assertThat(lead(1, A)).isTrue();
     long version = group().version();
     assertThat(dismiss(A, version, B)).isTrue();
@@ -94,7 +94,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldBeginAnewWhereAnOperatorSaysSo() {
+  void shouldResetTheGroupOnAForcedTakeover() {
     assertThat(lead(1, A)).isTrue();
     assertThat(register.decide(new Proposal.Lead("g", "id", 2, C, true)).granted()).isTrue();
     assertThat(group().members()).containsOnlyKeys("c");
@@ -102,7 +102,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldBeTheSameAfterItWasWrittenAndRead() {
+  void shouldRoundTripStateAndReplies() {
     assertThat(lead(1, A)).isTrue();
     assertThat(admit(A, group().version(), C)).isTrue();
     assertThat(register.decide(new Proposal.Stand("g", "id", 1, "c", 7)).granted()).isTrue();
@@ -115,7 +115,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldReadEveryProposalItWritesAndNothingElse() {
+  void shouldRoundTripProposalsAndRejectMalformedInput() {
     List<Proposal> all =
         List.of(
             new Proposal.Stand("g", "id", 3, "n", 5),

@@ -98,7 +98,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldNeverRunAheadOfThePreviousLeaderWhateverTheWallClocksSay() {
+  void theGroupClockShouldNotJumpAheadOnFailoverDespiteClockSkew() {
     SplittableRandom random = new SplittableRandom(7);
     Node leader = new Node();
     leader.commit = 0;
@@ -125,7 +125,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldNotSetTheClockBackByTheMarksThatAStartReplays() {
+  void marksReplayedAtStartupShouldNotSetTheClockBack() {
     Node restarted = new Node();
     restarted.isLinkUp = false;
     restarted.marks.received(new Mark("a", trueMillis - HOUR, 5));
@@ -142,7 +142,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldFollowALeaderWhoseClockWasSetBack() {
+  void shouldAdoptTheLeadersClockWhenItIsSetBack() {
     Node follower = new Node();
     follower.clock.set(trueMillis);
     trueMillis += 4000;
@@ -200,7 +200,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldExpireNoKeyOnAReadingFollowerBeforeItHasTheWritesOfThatMoment() {
+  void shouldHoldTheExpiryClockAtTheLastMarkWhenFollowerReadsAreOn() {
     Node leader = new Node();
     Node follower = new Node();
     leader.commit = 0;

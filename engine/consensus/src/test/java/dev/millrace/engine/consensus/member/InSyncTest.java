@@ -28,20 +28,20 @@ class InSyncTest {
     return Objects.requireNonNull(answer.group());
   }
 
-  private void say(long offset) {
+  private void acknowledge(long offset) {
     b.applied = offset;
     b.durable = offset;
   }
 
-  private void ask() {
+  private void requestAck() {
     inSync.asked(host.askFollowers(), host.nanos);
     host.durable = host.end;
   }
 
   private void admitB() {
     host.followers.add(b);
-    ask();
-    say(host.end);
+    requestAck();
+    acknowledge(host.end);
     inSync.look(host.followers, host.nanos);
     Proposal proposal = inSync.proposal("g", group, SELF, host.nanos);
     group = propose(Objects.requireNonNull(proposal));
@@ -49,7 +49,7 @@ class InSyncTest {
   }
 
   @Test
-  void shouldTellWhatIsOnItsDiskWhileItIsAlone() {
+  void shouldCommitUpToTheDurableOffsetWithoutFollowers() {
     host.end = 9;
     host.durable = 7;
     assertThat(inSync.committed(host.nanos)).isEqualTo(7);
@@ -57,10 +57,10 @@ class InSyncTest {
   }
 
   @Test
-  void shouldWaitForANodeBeforeItIsAMemberAndUntilItIsNoneAnyMore() {
+  void commitsShouldWaitForAFollowerFromBeforeAdmissionUntilAfterDismissal() {
     host.followers.add(b);
-    ask();
-    say(host.end);
+    requestAck();
+    acknowledge(host.end);
     inSync.look(host.followers, host.nanos);
     long committed = inSync.committed(host.nanos);
     host.end = 50;
@@ -87,7 +87,7 @@ class InSyncTest {
    * After a lease expires, another node may have become the leader, so local reads may be stale.
    */
   @Test
-  void shouldTellNothingOnceTheLeaseOfAMemberIsOver() {
+  void shouldCommitNothingAfterAMembersLeaseExpires() {
     admitB();
     long committed = host.end;
     host.pass(999);
@@ -96,14 +96,14 @@ class InSyncTest {
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
 
     // An ACK sent before the new request does not renew the lease.
-    ask();
+    requestAck();
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
-    say(host.end);
+    acknowledge(host.end);
     assertThat(inSync.committed(host.nanos)).isEqualTo(host.end);
   }
 
   @Test
-  void shouldAdmitNoFollowerThatLacksWhatAnEarlierLeaderMayHaveCommitted() {
+  void shouldNotAdmitAFollowerThatLacksThePreviousLeadersWrites() {
     host.end = 50;
     InSync ofNewLeader = new InSync(host, TIMEOUT, group, new Profiles());
     b.applied = 50;
@@ -114,12 +114,12 @@ class InSyncTest {
   }
 
   @Test
-  void shouldPutNobodyForwardWhoLacksWhatWasTold() {
+  void shouldNotProposeAFollowerThatLacksCommittedWrites() {
     host.end = 50;
     host.durable = 50;
     assertThat(inSync.committed(host.nanos)).isEqualTo(50);
     host.followers.add(b);
-    ask();
+    requestAck();
     b.applied = host.end;
     b.durable = 49;
     inSync.look(host.followers, host.nanos);

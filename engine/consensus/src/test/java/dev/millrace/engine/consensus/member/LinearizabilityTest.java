@@ -21,7 +21,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  void shouldAcceptWhatOneServerCouldHaveSaid() {
+  void shouldAcceptLinearizableHistories() {
     assertThat(Linearizability.holds(List.of())).isTrue();
     assertThat(Linearizability.holds(List.of(read(1, 2, null), write(3, 4, "a"), read(5, 6, "a"))))
         .isTrue();
@@ -33,14 +33,14 @@ class LinearizabilityTest {
   }
 
   @Test
-  void shouldAcceptThatAnUnansweredWriteWasDoneLateOrNever() {
+  void shouldAllowAnUnacknowledgedWriteToApplyLateOrNever() {
     Operation lost = write(1, NEVER, "a");
     assertThat(Linearizability.holds(List.of(lost, read(2, 3, null), read(4, 5, "a")))).isTrue();
     assertThat(Linearizability.holds(List.of(lost, read(2, 3, null), read(4, 5, null)))).isTrue();
   }
 
   @Test
-  void shouldFindLostWritesOldReadsAndWhatWentBack() {
+  void shouldDetectLostWritesStaleReadsAndNonMonotonicReads() {
     assertThat(Linearizability.holds(List.of(write(1, 2, "a"), read(3, 4, null)))).isFalse();
     assertThat(Linearizability.holds(List.of(write(1, 2, "a"), write(3, 4, "b"), read(5, 6, "a"))))
         .isFalse();
@@ -52,7 +52,7 @@ class LinearizabilityTest {
 
   /** Valid random histories are accepted, and rejected once an impossible read is added. */
   @Test
-  void shouldJudgeRandomHistoriesOfAServerThatIsRight() {
+  void shouldClassifyRandomHistoriesCorrectly() {
     for (int seed = 0; seed < 200; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       List<Operation> history = new ArrayList<>();

@@ -23,51 +23,51 @@ class MemberSimulationTest {
   private static final int TRIES = 1_000;
 
   @Test
-  void shouldBeAsOneServerThroughRandomFailures() {
+  void shouldBeLinearizableUnderRandomFailures() {
     simulateRandomFailures(0, SIMULATIONS / 4);
   }
 
   @Test
   @Tag("long")
-  void shouldBeAsOneServerThroughRandomFailuresWithTheRemainingSeeds() {
+  void shouldBeLinearizableUnderRandomFailuresWithTheRemainingSeeds() {
     simulateRandomFailures(SIMULATIONS / 4, SIMULATIONS);
   }
 
   private static void simulateRandomFailures(long firstSeed, long endSeed) {
     for (long seed = firstSeed; seed < endSeed; seed++) {
       Simulation simulation = new Simulation(seed, Rules.ALL).run(FAILURES);
-      requireOneServer(simulation);
+      assertLinearizable(simulation);
       assertThat(simulation.servesIfItCan()).as(() -> "serves:\n" + simulation.story()).isTrue();
     }
   }
 
   @Test
-  void shouldBeAsOneServerInEachSituation() {
+  void shouldBeLinearizableInEachScenario() {
     simulateSituations(0, SITUATIONS / 4);
   }
 
   @Test
   @Tag("long")
-  void shouldBeAsOneServerInEachSituationWithTheRemainingSeeds() {
+  void shouldBeLinearizableInEachScenarioWithTheRemainingSeeds() {
     simulateSituations(SITUATIONS / 4, SITUATIONS);
   }
 
   private static void simulateSituations(long firstSeed, long endSeed) {
     for (long seed = firstSeed; seed < endSeed; seed++) {
-      requireOneServer(new Situations(new Simulation(seed, Rules.ALL)).cutLeadersOff());
-      requireOneServer(new LeaderChanges(new Simulation(seed, Rules.ALL)).needSlowFollower());
-      requireOneServer(new LeaderChanges(new Simulation(seed, Rules.ALL)).rankFollowers());
-      requireOneServer(
+      assertLinearizable(new Situations(new Simulation(seed, Rules.ALL)).cutLeadersOff());
+      assertLinearizable(new LeaderChanges(new Simulation(seed, Rules.ALL)).needSlowFollower());
+      assertLinearizable(new LeaderChanges(new Simulation(seed, Rules.ALL)).rankFollowers());
+      assertLinearizable(
           new LeaderChanges(new Simulation(seed, Rules.ALL)).restartBehindUnelectableNodes());
-      requireOneServer(
+      assertLinearizable(
           new LeaderChanges(new Simulation(seed, Rules.ALL)).loseLeaderOfBusyFollowers());
       for (Rules needed : Rules.values()) {
-        requireOneServer(needed.run(seed, Rules.ALL));
+        assertLinearizable(needed.run(seed, Rules.ALL));
       }
     }
   }
 
-  private static void requireOneServer(Simulation simulation) {
+  private static void assertLinearizable(Simulation simulation) {
     assertThat(simulation.operations()).isGreaterThan(100);
     assertThat(simulation.isCorrect()).as(() -> "one server:\n" + simulation.story()).isTrue();
   }
@@ -75,7 +75,7 @@ class MemberSimulationTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ALL")
   @Tag("long")
-  void shouldTellClientsWhatIsNotSoWithoutARule(Rules without) {
+  void shouldFindAViolationWhenARuleIsDisabled(Rules without) {
     assertThat(LongStream.range(0, TRIES).anyMatch(seed -> !without.run(seed, without).isCorrect()))
         .as("a violation without %s", without)
         .isTrue();

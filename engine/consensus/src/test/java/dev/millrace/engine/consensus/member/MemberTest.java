@@ -123,7 +123,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldBeInSyncOnlyWhileItCouldReplaceTheLeaderOrLeads() {
+  void shouldBeInSyncOnlyWhileElectableOrLeading() {
     followOther();
     Member member = restarted(50);
     assertThat(member.isInSync()).as("before it knows the group").isFalse();
@@ -155,7 +155,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldLeadAfterARestartOnceTheOthersHaveReportedNoMore() {
+  void shouldLeadAfterARestartOnlyIfNoMemberReportsAHigherOffset() {
     followOther();
     report("other", 10);
     Member member = restarted(50);
@@ -174,7 +174,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldLeadAfterARestartWithoutAnAbsentMemberOnlyLateAndOnRecord() {
+  void shouldBypassAnAbsentMemberAfterATimeoutAndRecordTheBypass() {
     followOther();
     Member member = restarted(50);
     ticks(member, 300);
@@ -187,7 +187,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldEndTheWaitAfterARestartByForce() {
+  void aForcedTakeoverShouldSkipTheWaitAfterARestart() {
     followOther();
     assertThat(takeOver(restarted(50), Takeover.Mode.FORCE)).startsWith("OK leading from offset");
   }
@@ -201,7 +201,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldKeepWritesThatALeaderElectedWithoutItLacks() {
+  void aBypassedNodeShouldKeepWritesThatTheNewLeaderLacks() {
     electOtherWithoutThisNode(49);
     Member member = restarted(50);
     ticks(member, 30);
@@ -214,7 +214,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldFollowALeaderElectedWithoutItThatLacksNothing() {
+  void aBypassedNodeShouldFollowALeaderThatHasAllItsWrites() {
     electOtherWithoutThisNode(50);
     Member member = restarted(50);
     ticks(member, 3);
@@ -225,7 +225,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldBeginAGroupAtOnceWithKeysAndElseAfterAWhile() {
+  void aNodeWithKeysShouldBootstrapTheGroupImmediately() {
     host.hasKeys = true;
     Member member = node("");
     ticks(member, 1);
@@ -237,13 +237,13 @@ class MemberTest {
   }
 
   @Test
-  void shouldLeaveABeginningToWhoHasKeys() {
+  void anEmptyNodeShouldDelayBootstrappingTheGroup() {
     ticks(node(""), 10);
     assertThat(register.find("g")).isNull();
   }
 
   @Test
-  void shouldKeepKeysThatTheGroupDoesNotKnow() {
+  void shouldNotJoinAGroupWhileHoldingUnrelatedData() {
     propose(new Proposal.Lead("g", "id", 1, OTHER, false));
     host.hasKeys = true;
     Member member = node("");
@@ -254,7 +254,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldJoinWithKeysThatTheLeaderHasToo() {
+  void shouldJoinIfTheLeaderAlreadyHasItsData() {
     propose(new Proposal.Lead("g", "id", 1, OTHER, false));
     host.hasKeys = true;
     host.verdict = Verdict.OK;
@@ -275,7 +275,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldLeadWithAShortenedStreamOnlyByForce() {
+  void shouldRequireForceToLeadFromBelowTheCommitOffset() {
     followOther();
     propose(new Proposal.Checkpoint("g", "id", group().version(), OTHER, 100));
     host.end = 99;
@@ -320,7 +320,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldRefuseStrangersTwinsAndNodesThatHaveCommittedMore() {
+  void shouldRejectForeignNodesDuplicateIdsAndHigherCommitOffsets() {
     host.end = 50;
     host.durable = 50;
     Member member = node("");
@@ -345,7 +345,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldBeginNoGroupAnewThatVotersHaveForgotten() {
+  void shouldRequireForceToRecreateAGroupThatTheVotersLost() {
     Member member = node("id");
     ticks(member, 30);
     assertThat(register.find("g")).isNull();
@@ -357,7 +357,7 @@ class MemberTest {
 
   /** The node may have granted a lease, possibly before a restart. */
   @Test
-  void shouldTakeNoLeadersPlaceBeforeTheLeaseIsOver() {
+  void shouldNotReplaceTheLeaderBeforeTheLeaseExpires() {
     followOther();
     Member member = node("id");
     ticks(member, 3);
@@ -375,7 +375,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldStayWithALeaderThatItCannotReachWhileNoVoterAnswers() {
+  void shouldKeepFollowingAnUnreachableLeaderWhileTheVotersAreDown() {
     followOther();
     Member member = node("id");
     ticks(member, 3);
@@ -386,7 +386,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldNotLeadWithHalfADataset() {
+  void shouldNotLeadWithAnIncompleteDataset() {
     followOther();
     host.isWhole = false;
     Member member = node("id");
@@ -399,7 +399,7 @@ class MemberTest {
    * or to a newer leader.
    */
   @Test
-  void shouldFollowNoLeaderOfOldWhenItIsStartedAgain() {
+  void shouldNotFollowAStaleLeaderAfterARestart() {
     followOther();
     old = new Answer(true, register.find("g"));
     propose(new Proposal.Lead("g", "id", 2, new Leader("third", 1, "elsewhere:1"), true));
@@ -408,7 +408,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldLeaveItsPlaceToAnotherWhenItsDiskTakesNothing() {
+  void shouldStepDownWhileItsDiskIsFailing() {
     Member member = node("");
     ticks(member, 15);
     Group led = Objects.requireNonNull(register.find("g"));
@@ -430,7 +430,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldFollowWhoWasNamedInItsPlace() {
+  void shouldFollowTheNewLeaderAfterBeingDeposed() {
     Member member = node("");
     ticks(member, 15);
     assertThat(member.state()).isEqualTo(Member.State.LEADING);

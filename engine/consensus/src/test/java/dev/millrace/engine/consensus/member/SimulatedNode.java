@@ -115,7 +115,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     replies = new GatedReplies(DOWN);
     attached.forEach(one -> one.closed = true);
     attached.clear();
-    cut();
+    closeLink();
     isMaster = false;
   }
 
@@ -397,7 +397,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     Objects.requireNonNull(member).refused(greeting, verdict);
   }
 
-  private void cut() {
+  private void closeLink() {
     SimulatedLink present = link;
     if (present != null) {
       present.closed = true;
@@ -443,7 +443,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     isMaster = false;
     attached.forEach(one -> one.closed = true);
     attached.clear();
-    cut();
+    closeLink();
   }
 
   @Override

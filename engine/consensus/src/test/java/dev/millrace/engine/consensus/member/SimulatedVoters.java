@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedVoters {
   private static final long MILLI = 1_000_000;
-  private static final long PATIENCE = 1_500 * MILLI;
+  private static final long TIMEOUT_NANOS = 1_500 * MILLI;
 
   final Register register;
 
@@ -37,7 +37,7 @@ final class SimulatedVoters {
     return new Voters() {
       @Override
       public void look(String group, Consumer<@Nullable Answer> then) {
-        ask(node, () -> looked(group), then);
+        ask(node, () -> possiblyStaleRead(group), then);
       }
 
       @Override
@@ -47,7 +47,7 @@ final class SimulatedVoters {
     };
   }
 
-  private Answer looked(String group) {
+  private Answer possiblyStaleRead(String group) {
     Answer now = new Answer(true, register.find(group));
     Answer before = old;
     if (before == null || random.nextInt(4) == 0) {
@@ -58,7 +58,7 @@ final class SimulatedVoters {
 
   private void ask(SimulatedNode node, Supplier<Answer> decision, Consumer<@Nullable Answer> then) {
     Consumer<@Nullable Answer> once = node.once(then);
-    time.afterNanos(PATIENCE, () -> once.accept(null));
+    time.afterNanos(TIMEOUT_NANOS, () -> once.accept(null));
     if (node.isCutOffFromVoters()) {
       return;
     }

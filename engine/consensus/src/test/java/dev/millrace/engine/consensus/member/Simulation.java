@@ -47,7 +47,7 @@ final class Simulation {
   private final List<String> notes = new ArrayList<>();
 
   // The nodes and voters on the minority side of the partition; empty if there is no partition.
-  private List<Integer> apart = List.of();
+  private List<Integer> partitioned = List.of();
   private int written;
   private long numbers;
   private int thinkMillis = 120;
@@ -75,7 +75,7 @@ final class Simulation {
       fail();
       time.passNanos(random.nextLong(2_500 * MILLI));
     }
-    apart = List.of();
+    partitioned = List.of();
     nodes.forEach(node -> node.fsyncNanos = 0);
     restartAll();
     time.passNanos(12_000 * MILLI);
@@ -186,7 +186,7 @@ final class Simulation {
 
   void part(List<Integer> some) {
     note("parted " + some);
-    apart = some;
+    partitioned = some;
   }
 
   private void fail() {
@@ -212,16 +212,16 @@ final class Simulation {
         node.pause(random.nextLong(2_500 * MILLI));
       }
       case 5, 6 -> {
-        apart = new ArrayList<>(List.of(random.nextInt(NODES)));
+        partitioned = new ArrayList<>(List.of(random.nextInt(NODES)));
         if (random.nextInt(4) == 0) {
-          apart.add(VOTERS);
+          partitioned.add(VOTERS);
         }
-        part(apart);
+        part(partitioned);
         if (random.nextBoolean()) {
           // Sometimes the partition resets connections instead of silently dropping packets.
           nodes.forEach(SimulatedNode::breakConnections);
         }
-        time.afterNanos(random.nextLong(4_000 * MILLI), () -> apart = List.of());
+        time.afterNanos(random.nextLong(4_000 * MILLI), () -> partitioned = List.of());
       }
       case 7 -> node.takeOver();
       case 9, 10 -> {
@@ -261,7 +261,7 @@ final class Simulation {
   }
 
   boolean reaches(int one, int other) {
-    return apart.contains(one) == apart.contains(other);
+    return partitioned.contains(one) == partitioned.contains(other);
   }
 
   SimulatedNode node(String address) {

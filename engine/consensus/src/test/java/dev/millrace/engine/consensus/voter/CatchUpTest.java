@@ -29,7 +29,7 @@ class CatchUpTest {
   }
 
   @Test
-  void shouldFoundTheRaftGroupOnlyWithAMajorityOfEmptyVoters() {
+  void shouldBootstrapTheRaftGroupOnlyWithAMajorityOfEmptyVoters() {
     VoterReport absent = VoterReport.of(C, UNREACHABLE);
     assertThat(isComplete(-1, report(B, CANDIDATE, -1), absent)).isTrue();
     assertThat(isComplete(-1, VoterReport.of(B, UNREACHABLE), absent)).isFalse();
@@ -56,7 +56,7 @@ class CatchUpTest {
   }
 
   @Test
-  void shouldVoteOnceItHasWhatTheLeaderFirstHadAlthoughProposalsKeepComing(@TempDir Path directory)
+  void shouldFinishCatchingUpAtTheLeadersFirstReportedIndex(@TempDir Path directory)
       throws IOException {
     CatchUp catchUp = new CatchUp(directory);
 
@@ -67,7 +67,7 @@ class CatchUpTest {
   }
 
   @Test
-  void shouldTellLostEntriesFromLag() {
+  void shouldDistinguishLostEntriesFromLag() {
     assertThat(CatchUp.hasLostEntries(report(A, FOLLOWER, 6), report(B, LEADER, 9))).isTrue();
     assertThat(CatchUp.hasLostEntries(report(A, FOLLOWER, 7), report(B, LEADER, 9))).isFalse();
   }

@@ -75,7 +75,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldFollowOnANewDiskOnlyTheLeaderThatAnswersAtItsOwnAddress() {
+  void aWipedVoterShouldVerifyTheLeadersDeploymentIdBeforeFollowing() {
     assertThat(guard.takeVerificationRequest()).isTrue();
     assertThat(guard.takeVerificationRequest()).isFalse();
     assertThat(append(B, "ours")).isEqualTo(Code.ABORTED);
@@ -87,7 +87,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldServeACallerWithoutAnIdOnlyIfTheVoterAtItsAddressHasNone() {
+  void shouldAcceptACallWithoutAnIdOnlyFromAVoterVerifiedToHaveNoId() {
     ownId = "ours";
     assertThat(append(B, NONE)).isEqualTo(Code.ABORTED);
     deployment.replied(B, "ours");
@@ -102,7 +102,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldChooseAnIdOnlyWhenNoVoterCanBeOfAnEarlierRelease() {
+  void shouldNotProposeAnIdWhileAVoterMayRunAnOlderRelease() {
     deployment.replied(B, NONE);
     assertThat(deployment.idToPropose(others(VoterState.UNREACHABLE), false)).isNull();
     assertThat(deployment.idToPropose(others(VoterState.UNREACHABLE), true)).isNotEmpty();
@@ -114,7 +114,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldNeverChooseASecondIdButRepeatItsOwnForAVoterThatLacksIt() {
+  void shouldReproposeTheExistingIdInsteadOfCreatingASecondId() {
     deployment.replied(B, "ours");
     deployment.replied(C, NONE);
     assertThat(deployment.idToPropose(others(VoterState.FOLLOWER), false)).isNull();

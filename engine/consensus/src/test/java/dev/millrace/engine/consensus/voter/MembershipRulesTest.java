@@ -14,7 +14,7 @@ class MembershipRulesTest {
   private static final ReplicaOf C = new ReplicaOf("127.0.0.1", 3);
 
   @Test
-  void shouldRefuseASecondNameOfAVoterButNotARepeatedAddition() {
+  void shouldRejectAnAliasOfAVoterButAllowARepeatedAdd() {
     OwnAddress.Resolver resolver = _ -> InetAddress.getLoopbackAddress();
     assertThatThrownBy(() ->
             MembershipRules.requireNoAlias(new ReplicaOf("alias", 2), List.of(A, B), resolver))
@@ -24,7 +24,7 @@ class MembershipRulesTest {
   }
 
   @Test
-  void shouldRemoveTheVoterThatIsDownButNoOther() {
+  void shouldAllowRemovingOnlyTheUnreachableVoter() {
     List<VoterReport> all =
         List.of(
             VoterReport.of(A, VoterState.LEADER),

@@ -23,7 +23,7 @@ class OwnAddressTest {
   }
 
   @Test
-  void shouldListenWhereBindSays() throws IOException {
+  void shouldListenOnTheBindAddresses() throws IOException {
     assertThat(boundTo("127.0.0.1", "-stopped", "127.0.0.3").listening())
         .extracting(InetAddress::getHostAddress)
         .containsExactly("127.0.0.1", "127.0.0.3");
@@ -44,7 +44,7 @@ class OwnAddressTest {
   }
 
   @Test
-  void shouldNameWhatDidNotResolveWhenItIsNotListed() {
+  void shouldReportUnresolvedNamesWhenItsOwnAddressIsNotListed() {
     assertThatThrownBy(() -> boundTo("*").among(List.of(new ReplicaOf("stopped", 7)), List.of(7)))
         .hasMessageContaining("do not resolve: [stopped]");
   }

@@ -21,7 +21,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldTellHowReplicasFollow() {
+  void shouldReportTheReplicationStateOfReplicas() {
     replica.more = "master_link_down_since_seconds:5\r\nslave_priority:7\r\n";
     replica.isLinkUp = false;
     world.pass(2_000);
@@ -35,7 +35,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldSayWhetherEnoughSentinelsAreThere() {
+  void ckquorumShouldReportWhetherTheQuorumIsReachable() {
     assertThat(world.ask("ckquorum", "m"))
         .isEqualTo(
             error(
@@ -57,14 +57,14 @@ class AnswersTest {
   }
 
   @Test
-  void shouldShowTheLastReportsOfAMasterAndItsReplicas() {
+  void shouldReturnTheCachedInfoOfAMasterAndItsReplicas() {
     world.pass(2_000);
     assertThat(String.valueOf(world.ask("info-cache", "m")))
         .contains("Text[text=m]", "run_id:" + master.runId, "run_id:" + replica.runId);
   }
 
   @Test
-  void shouldWatchAMasterUntilItIsRemoved() {
+  void shouldMonitorAMasterUntilItIsRemoved() {
     assertThat(world.ask("monitor", "n", "10.0.0.5", "6379", "1")).isEqualTo(Answers.OK);
     assertThat(world.disk).contains(List.of("monitor", "n", "10.0.0.5", "6379", "1"));
     assertThat(world.sentinel.masterNames()).containsExactly("m", "n");
@@ -78,7 +78,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldSayWhenAChangeCannotBeSaved() {
+  void shouldReturnAnErrorWhenTheConfigCannotBeSaved() {
     world.diskFailure = "No space left on device";
     assertThat(world.ask("set", "m", "quorum", "3"))
         .isEqualTo(error("ERR Failed to save config file. Check server logs."));
@@ -89,7 +89,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldForgetWhatItHasFoundWhenItIsReset() {
+  void resetShouldForgetDiscoveredReplicasAndSentinels() {
     world.peer("10.0.1.1", "m");
     world.pass(2_000);
     world.events.clear();
@@ -102,7 +102,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldTellWhatIsSetButNoPassword() {
+  void shouldEmitSetEventsWithPasswordsMasked() {
     world.events.clear();
     world.ask("set", "m", "auth-pass", "secret", "quorum", "1", "rename-command", "A", "B");
     assertThat(world.events)
@@ -113,7 +113,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldKeepWhatWasSetBeforeAnError() {
+  void shouldKeepOptionsSetBeforeAnInvalidOption() {
     assertThat(world.ask("set", "m", "quorum", "1", "parallel-syncs", "x"))
         .isEqualTo(error("ERR Invalid argument 'x' for SENTINEL SET 'parallel-syncs'"));
     world.pass(100);
@@ -121,7 +121,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldTakeNewScriptsOnlyWhereThatIsAllowed() {
+  void shouldHonorDenyScriptsReconfig() {
     assertThat(String.valueOf(world.ask("set", "m", "notification-script", "/notify")))
         .contains("Reconfiguration of scripts path is denied for security reasons");
     FakeWorld open = FakeWorld.watching("monitor m 10.0.0.1 6379 2", "deny-scripts-reconfig no");
@@ -136,7 +136,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldGiveItsCredentialsFirstOnEachConnection() {
+  void shouldSendAuthFirstOnEachConnection() {
     world.pass(500);
     master.heard.clear();
     world.ask("set", "m", "auth-pass", "secret");
@@ -154,7 +154,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldGiveOtherSentinelsTheirCredentialsOrItsOwnPassword() {
+  void shouldAuthenticateToPeersWithSentinelPassOrItsOwnPassword() {
     world.password = "shared";
     FakeServer peer = world.peer("10.0.1.1", "m");
     world.pass(500);
@@ -166,7 +166,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldCrashWhereItWasToldTo() {
+  void shouldCrashAtThePointSetBySimulateFailure() {
     world.ask("simulate-failure", "crash-after-election");
     assertThat(world.sentinel.info()).containsEntry("sentinel_simulate_failure_flags", "1");
     world.pass(2_000);
@@ -184,7 +184,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldSumUpItsMastersForInfo() {
+  void shouldSummarizeMastersInInfo() {
     world.pass(1_000);
     assertThat(world.sentinel.info())
         .containsExactly(
@@ -199,7 +199,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldFollowThePeriodsThatAreSet() {
+  void shouldUseThePeriodsSetBySentinelDebug() {
     world.pass(1_000);
     world.ask("debug", "publish-period", "200");
     master.heard.clear();

@@ -15,7 +15,7 @@ class ConfigurationTest {
   private final FakeWorld world = new FakeWorld();
 
   @Test
-  void shouldWriteAllThatItReadsInRedisOrder() {
+  void shouldRoundTripAllDirectivesInRedisOrder() {
     String[] directives = {
       "myid " + "0".repeat(40),
       "deny-scripts-reconfig no",
@@ -66,7 +66,7 @@ class ConfigurationTest {
   }
 
   @Test
-  void shouldTellWhichLineIsWrong() {
+  void shouldReportTheLineOfAnError() {
     List<List<String>> lines =
         List.of(List.of("parallel-syncs", "m", "1"), List.of("monitor", "m", "10.0.0.1", "1", "0"));
     assertThatThrownBy(() -> world.sentinel.configure(lines))
@@ -100,7 +100,7 @@ class ConfigurationTest {
     "announce-hostnames 1, Please specify yes or no for the announce-hostnames option.",
     "allow-empty-master m 1, Please specify yes or no for the allow-empty-master option.",
   })
-  void shouldSayWhatIsWrong(String directive, String message) {
+  void shouldRejectInvalidDirectivesWithASpecificMessage(String directive, String message) {
     world.configure(
         "monitor m 10.0.0.1 6379 1",
         "known-replica m 10.0.0.9 6379",
@@ -112,7 +112,7 @@ class ConfigurationTest {
   }
 
   @Test
-  void shouldWriteTheNewMasterOnceItLeads() {
+  void shouldPersistTheNewMasterOnceItIsPromoted() {
     world.configure("monitor m 10.0.0.1 6379 1", "down-after-milliseconds m 1000");
     world.sentinel.start();
     FakeServer master = world.server("10.0.0.1", 6379);
@@ -133,7 +133,7 @@ class ConfigurationTest {
   }
 
   @Test
-  void shouldNotWriteAReplicaTwiceThatTwoNamesLeadTo() {
+  void shouldDeduplicateReplicasThatResolveToTheSameAddress() {
     world.configure(
         "resolve-hostnames yes",
         "monitor m 10.0.0.1 6379 1",

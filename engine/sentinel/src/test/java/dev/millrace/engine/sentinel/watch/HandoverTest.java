@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
  * Tests SENTINEL FAILOVER of a live master, which uses the master's FAILOVER command when possible.
  */
 class HandoverTest {
-  private static final String ORDER = "FAILOVER TO 10.0.0.2 6379 TIMEOUT 5000";
+  private static final String FAILOVER_COMMAND = "FAILOVER TO 10.0.0.2 6379 TIMEOUT 5000";
   private static final String AT_MASTER = "master m 10.0.0.1 6379";
 
   private final FakeWorld world =
@@ -32,7 +32,7 @@ class HandoverTest {
     assertThat(world.ask("failover", "m"))
         .isEqualTo(new Reply.Failure("INPROG Failover already in progress"));
     world.pass(1_500);
-    assertThat(master.takeHeard("FAILOVER")).containsExactly(ORDER);
+    assertThat(master.takeHeard("FAILOVER")).containsExactly(FAILOVER_COMMAND);
     assertThat(replica.takeHeard("MULTI")).isEmpty();
     assertThat(world.field("failover-state", "master", "m")).isEqualTo("wait_promotion");
     assertThat(world.field("flags", "master", "m"))
@@ -57,7 +57,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldTellTheReplicaToLeadWhereTheMasterRefuses() {
+  void shouldPromoteDirectlyIfTheMasterRejectsFailover() {
     master.answer("FAILOVER", new Reply.Failure("ERR unknown command 'FAILOVER'"));
     world.ask("failover", "m");
     world.pass(1_500);
@@ -71,7 +71,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldTellTheReplicaToLeadWhereTheMasterDoesNotAnswer() {
+  void shouldPromoteDirectlyIfTheMasterDoesNotReply() {
     master.answers.put("FAILOVER", words -> null);
     world.ask("failover", "m");
     world.pass(5_000);
@@ -80,10 +80,10 @@ class HandoverTest {
   }
 
   @Test
-  void shouldGiveUpWhenTheMasterDoesNotHandOverInTime() {
+  void shouldAbortIfTheHandoverTimesOut() {
     world.ask("failover", "m");
     world.pass(12_000);
-    assertThat(master.takeHeard("FAILOVER")).containsExactly(ORDER, "FAILOVER ABORT");
+    assertThat(master.takeHeard("FAILOVER")).containsExactly(FAILOVER_COMMAND, "FAILOVER ABORT");
     assertThat(replica.heard).doesNotContain("SLAVEOF NO ONE");
     assertThat(world.events)
         .containsSubsequence(
@@ -93,7 +93,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldTellTheReplicaToLeadWhenTheMasterDiesMeanwhile() {
+  void shouldPromoteDirectlyIfTheMasterDiesDuringTheHandover() {
     world.ask("failover", "m");
     world.pass(1_500);
     master.stop();
@@ -102,12 +102,12 @@ class HandoverTest {
   }
 
   @Test
-  void shouldNotAskAMasterThatIsDown() {
+  void shouldNotSendFailoverToAMasterThatIsDown() {
     master.stop();
     world.pass(5_000);
     world.ask("failover", "m");
     world.pass(1_500);
-    assertThat(master.heard).doesNotContain(ORDER);
+    assertThat(master.heard).doesNotContain(FAILOVER_COMMAND);
     assertThat(replica.heard).contains("SLAVEOF NO ONE");
   }
 

@@ -23,7 +23,7 @@ class HellosTest {
   }
 
   @Test
-  void shouldTellAndHearThroughTheMaster() {
+  void shouldExchangeHellosThroughTheMaster() {
     FakeServer master = world.server("10.0.0.1", 6379);
     world.pass(2_500);
     String own = FakeConnection.LOCAL + ",26379," + MY_ID + ",0,m,10.0.0.1,6379,0";
@@ -38,7 +38,7 @@ class HellosTest {
   }
 
   @Test
-  void shouldTellWhatIsAnnouncedInPlaceOfItsOwnAddress() {
+  void shouldUseAnnounceIpAndPortInHellos() {
     FakeServer master = world.server("10.0.0.1", 6379);
     world.ask("config", "set", "announce-ip", "1.2.3.4");
     world.ask("config", "set", "announce-port", "99");
@@ -48,7 +48,7 @@ class HellosTest {
   }
 
   @Test
-  void shouldFollowASentinelToItsNewAddressForAllMasters() {
+  void shouldUpdateAPeersAddressForAllMasters() {
     hello("10.0.1.1,26379," + ID, 0, "m,10.0.0.1,6379", 0);
     hello("10.0.1.1,26379," + ID, 0, "n,10.0.0.5,6379", 0);
     assertThat(world.field("link-refcount", "sentinels", "m")).isEqualTo("2");
@@ -64,7 +64,7 @@ class HellosTest {
   }
 
   @Test
-  void shouldForgetASentinelWhoseAddressAnotherHas() {
+  void shouldForgetASentinelWhenItsAddressIsReused() {
     String other = "2".repeat(40);
     hello("10.0.1.1,26379," + ID, 0, "m,10.0.0.1,6379", 0);
     hello("10.0.1.1,26379," + ID, 0, "n,10.0.0.5,6379", 0);
@@ -78,7 +78,7 @@ class HellosTest {
   }
 
   @Test
-  void shouldTakeUpAMasterOfALaterEpoch() {
+  void shouldSwitchToAMasterWithAHigherConfigEpoch() {
     hello("10.0.1.1,26379," + ID, 4, "m,10.0.0.2,6379", 0);
     assertThat(world.ask("get-master-addr-by-name", "m").toString()).contains("10.0.0.1");
     world.events.clear();
@@ -98,7 +98,7 @@ class HellosTest {
   }
 
   @Test
-  void shouldPassOverWhatIsNoHello() {
+  void shouldIgnoreInvalidHellos() {
     world.events.clear();
     world.sentinel.hello("nonsense");
     hello("10.0.1.1,26379," + MY_ID, 9, "m,10.0.0.2,6379", 9);
@@ -122,7 +122,7 @@ class HellosTest {
   }
 
   @Test
-  void shouldGiveUpReplacingAMasterThatAnotherHasReplacedSince() {
+  void shouldAbortAFailoverOnAHelloWithAHigherConfigEpoch() {
     FakeServer master = world.server("10.0.0.1", 6379);
     world.server("10.0.0.2", 6379).follow(master);
     world.pass(1_500);

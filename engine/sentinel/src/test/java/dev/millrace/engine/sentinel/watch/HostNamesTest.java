@@ -25,7 +25,7 @@ class HostNamesTest {
   }
 
   @Test
-  void shouldLookANameUpAnewWheneverItConnects() {
+  void shouldResolveTheHostNameOnEveryConnect() {
     FakeWorld world = watching();
     FakeServer first = world.server("10.0.0.1", 6379);
     world.pass(1_000);
@@ -40,7 +40,7 @@ class HostNamesTest {
   }
 
   @Test
-  void shouldStayAtTheOldAddressWhileANameHasNone() {
+  void shouldKeepTheOldAddressWhileResolutionFails() {
     FakeWorld world = watching();
     FakeServer master = world.server("10.0.0.1", 6379);
     world.pass(1_000);
@@ -52,7 +52,7 @@ class HostNamesTest {
   }
 
   @Test
-  void shouldTellNamesWhereThatIsWanted() {
+  void shouldAnnounceHostNamesWhenEnabled() {
     FakeWorld world = watching("announce-hostnames yes");
     FakeServer master = world.server("10.0.0.1", 6379);
     FakeServer replica = world.server("10.0.0.2", 6379);
@@ -70,7 +70,7 @@ class HostNamesTest {
   }
 
   @Test
-  void shouldTakeANameAndItsAddressForTheSamePlace() {
+  void shouldTreatAHostNameAndItsIpAsTheSameServer() {
     FakeWorld world = watching();
     world.hosts.put("also-redis-0", "10.0.0.1");
     world.pass(1_000);
@@ -82,7 +82,7 @@ class HostNamesTest {
   }
 
   @Test
-  void shouldRefuseNamesThatLeadNowhere() {
+  void shouldRejectUnresolvableHostNames() {
     FakeWorld world = watching();
     Reply refusal = new Reply.Failure("ERR Invalid IP address or hostname specified");
     assertThat(world.ask("monitor", "x", "nowhere", "6379", "1")).isEqualTo(refusal);
@@ -103,7 +103,7 @@ class HostNamesTest {
     "redis-0, ''",
     "'', ''",
   })
-  void shouldSpellAddressesInOneWay(String text, String expected) {
+  void shouldNormalizeIpAddresses(String text, String expected) {
     assertThat(IpText.of(text)).isEqualTo(expected);
   }
 }

@@ -22,7 +22,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldHoldAServerToBeDownThatDoesNotAnswerInTime() {
+  void shouldMarkAnUnresponsiveServerSdown() {
     master.isSilent = true;
     world.pass(2_900);
     assertThat(world.events).isEmpty();
@@ -35,7 +35,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldHoldAServerToBeDownThatCannotBeReached() {
+  void shouldMarkAnUnreachableServerSdown() {
     master.stop();
     world.pass(4_300);
     assertThat(world.events).containsExactly(SDOWN);
@@ -45,7 +45,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldTakeALoadingServerForOneThatIsUp() {
+  void shouldAcceptLoadingAndMasterdownAsValidPingReplies() {
     master.answer("PING", new Reply.Failure("LOADING Redis is loading the dataset in memory"));
     world.pass(10_000);
     master.answer("PING", new Reply.Failure("MASTERDOWN Link with MASTER is down"));
@@ -54,7 +54,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldEndAScriptThatKeepsAServerBusy() {
+  void shouldSendScriptKillToABusyServer() {
     master.answer("PING", new Reply.Failure("BUSY Redis is busy running a script."));
     world.pass(10_000);
     assertThat(world.events).contains(SDOWN);
@@ -63,7 +63,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldHoldAMasterToBeDownThatSaysItIsAReplica() {
+  void shouldMarkAMasterSdownIfItReportsTheReplicaRole() {
     master.masterHost = "10.0.0.7";
     world.pass(20_000);
     assertThat(world.events).noneMatch(event -> event.startsWith("+sdown"));
@@ -73,7 +73,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldHoldAMasterToBeDownThatLoadsTooLongAfterARestart() {
+  void shouldMarkAMasterSdownIfItLoadsTooLongAfterARestart() {
     world.ask("set", "m", "master-reboot-down-after-period", "4000");
     master.stop();
     master.isUp = true;
@@ -90,7 +90,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldHoldAMasterToBeObjectivelyDownWhenEnoughAgree() {
+  void shouldMarkAMasterOdownWhenTheQuorumAgrees() {
     FakeServer peer = world.peer("10.0.1.1", "m").watch(false);
     master.stop();
     world.pass(6_000);
@@ -107,7 +107,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldConnectAnewWhenAConnectionOnlySeemsToStand() {
+  void shouldReconnectWhenAConnectionIsUnresponsive() {
     world.pass(20_000);
     FakeConnection commands = master.connections.get(0);
     FakeConnection channel = master.connections.get(1);
@@ -121,7 +121,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldNotCountTheTimeBeforeItBegan() {
+  void shouldNotCountTimeBeforeStartupAsDowntime() {
     FakeWorld late = new FakeWorld();
     late.configure("monitor m 10.0.0.1 6379 2", "down-after-milliseconds m 1000");
     late.server("10.0.0.1", 6379);
@@ -132,7 +132,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldTakeAServerForDisconnectedThatRefusesToLetItListen() {
+  void shouldMarkAServerDisconnectedIfItRejectsSubscribe() {
     master.answer("SUBSCRIBE", new Reply.Failure("NOPERM this user has no permissions"));
     world.ask("set", "m", "auth-user", "nobody");
     world.pass(5_000);

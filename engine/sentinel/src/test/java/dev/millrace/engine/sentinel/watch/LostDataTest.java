@@ -82,12 +82,12 @@ class LostDataTest {
   }
 
   @Test
-  void shouldLeaveThatServerAloneIfNoFileWouldKeepThoseWrites() {
+  void shouldNotDemoteAFormerMasterThatWouldNotSaveItsNewWrites() {
     assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:1")).isFalse();
   }
 
   @Test
-  void shouldReplaceAnUnrelatedServerAtTheMastersAddressHoweverManyKeysItHas() {
+  void shouldFailOverFromAnUnrelatedServerRegardlessOfItsKeyCount() {
     full.more = "# Keyspace\r\ndb0:keys=100,expires=0\r\n";
     full.answers.put(
         "SLAVEOF",
@@ -108,17 +108,17 @@ class LostDataTest {
   }
 
   @Test
-  void shouldLeaveAServerAloneThatBroughtOtherDataToTheFormerMastersAddress() {
+  void shouldNotDemoteAServerWithUnrelatedDataAtTheOldMasterAddress() {
     assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:2 " + SAVES)).isFalse();
   }
 
   @Test
-  void shouldLeaveAServerAloneThatStartedThereLongAfterTheFailover() {
+  void shouldNotDemoteAServerThatStartedLongAfterTheFailover() {
     assertThat(rejoinsAfterAFailover(90_000, "master_replids_known:1 " + SAVES)).isFalse();
   }
 
   @Test
-  void shouldLeaveAMasterThatHasItsDataAndGoesOnWithItsHistory() {
+  void shouldKeepARestartedMasterThatContinuesItsReplicationHistory() {
     master.more = "master_replid2:" + "a".repeat(40) + "\r\nsecond_repl_offset:1001\r\n";
     restartMaster("b".repeat(40), 1_000);
     world.pass(20_000);
@@ -126,7 +126,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldLeaveAMasterThatHasAsManyKeysInAHistoryOfItsOwn() {
+  void shouldKeepAMasterWithANewReplicationIdButASimilarKeyCount() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0,avg_ttl=0\r\ndb3:keys=200,expires=0\r\n";
     full.more = keys;
     emptied.more = keys;
@@ -149,7 +149,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldLeaveAMasterThatMayBeEmpty() {
+  void shouldKeepAnEmptyMasterWhenAllowEmptyMasterIsSet() {
     assertThat(world.ask("set", "m", "allow-empty-master", "yes")).isEqualTo(Answers.OK);
     world.events.clear();
     restartMaster("b".repeat(40), 0);
@@ -158,7 +158,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldAcceptTheMasterOnceNobodyHasTheDataAnyMore() {
+  void shouldAcceptTheEmptyMasterOnceNoReplicaHasTheOldData() {
     world.ask("set", "m", "quorum", "2");
     restartMaster("b".repeat(40), 0);
     world.pass(2_000);
@@ -170,7 +170,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldAcceptTheMasterWhenNobodyElseMindsForLong() {
+  void shouldAcceptTheEmptyMasterIfNoQuorumAgreesInTime() {
     world.ask("set", "m", "quorum", "2");
     restartMaster("b".repeat(40), 0);
     world.pass(19_000);
@@ -180,7 +180,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldHaveReplicasThatCanKeepTheirDataUntilThen() {
+  void shouldSendMillraceGuardToMillraceReplicasOnly() {
     full.more = "millrace_version:0.1.0\r\n";
     world.pass(10_000);
     assertThat(full.heard).contains("MILLRACE GUARD 20000");
@@ -192,7 +192,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldLeaveAMillraceThatHasImportedItsStockPredecessorsAof() {
+  void shouldKeepAMillraceMasterThatImportedTheStockMastersAof() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0\r\n";
     full.more = keys;
     emptied.more = keys;

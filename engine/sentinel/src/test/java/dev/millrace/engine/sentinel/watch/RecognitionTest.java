@@ -68,7 +68,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldUseThatServerOnceAnOperatorHasMadeItAReplica() {
+  void shouldAcceptAnUnrelatedServerOnceAnOperatorMakesItAReplica() {
     replace(MILLRACE, MILLRACE + keys(100));
     world.pass(12_000);
     there.follow(master);
@@ -77,7 +77,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldFindTheReplicaAgainWhenItsNameLeadsElsewhere() {
+  void shouldFindTheReplicaWhenItsHostNameResolvesToANewAddress() {
     replace(MILLRACE, MILLRACE + keys(100));
     world.pass(12_000);
     FakeServer moved = world.server("10.0.0.9", 6379);
@@ -93,7 +93,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldLeaveAnEmptyServerAloneThatGetsKeysInTime() {
+  void shouldNotReconfigureAnEmptyServerThatSoonReceivesKeys() {
     replace(MILLRACE, MILLRACE + keys(0));
     world.pass(3_000);
     there.more = MILLRACE + keys(1);
@@ -101,21 +101,21 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldLeaveAnEmptyServerAloneThatHasReplicasOfItsOwn() {
+  void shouldNotReconfigureAnEmptyServerWithReplicas() {
     replace(MILLRACE, MILLRACE + keys(0));
     world.server("10.0.7.7", 6379).follow(there);
     assertThat(isReconfigured()).isFalse();
   }
 
   @Test
-  void shouldLeaveTheReplicaOfAnotherMasterAlone() {
+  void shouldNotReconfigureAReplicaOfAnotherMaster() {
     replace("", keys(100));
     there.follow(world.server("10.0.7.7", 6379));
     assertThat(isReconfigured()).isFalse();
   }
 
   @Test
-  void shouldNotTakeAServerForEmptyWhileItLoads() {
+  void shouldNotTreatALoadingServerAsEmpty() {
     replace(MILLRACE, MILLRACE + "loading:1\r\n" + keys(0));
     assertThat(isReconfigured()).isFalse();
   }
@@ -134,19 +134,19 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldLeaveAStockServerWithAnotherConfigurationFileAlone() {
+  void shouldNotReconfigureAStockServerWithADifferentConfigFile() {
     replace("config_file:/b.conf\r\n", "config_file:/c.conf\r\n" + keys(90));
     assertThat(isReconfigured()).isFalse();
   }
 
   @Test
-  void shouldLeaveAStockServerWithADatasetOfAnotherSizeAlone() {
+  void shouldNotReconfigureAStockServerWithAVeryDifferentKeyCount() {
     replace("", keys(7));
     assertThat(isReconfigured()).isFalse();
   }
 
   @Test
-  void shouldLeaveAStockServerAloneWhoseKeysAreNotFromItsDisk() {
+  void shouldNotReconfigureAStockServerWhoseKeysWereNotLoadedFromDisk() {
     replace("", "aof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\n" + keys(100));
     assertThat(isReconfigured()).isFalse();
   }

@@ -30,33 +30,33 @@ class ReplicaChoiceTest {
   }
 
   @Test
-  void shouldBeTheOneThatHasAppliedTheMost() {
+  void shouldSelectTheHighestOffset() {
     second.offset = 1_001;
     assertThat(chosen()).isSameAs(second);
   }
 
   @Test
-  void shouldBeTheOneWithTheMostOnItsDiskWhereAllHaveAppliedAsMuch() {
+  void shouldBreakOffsetTiesByDurableOffset() {
     third.more = "log_durable_offset:990\r\n";
     second.more = "log_durable_offset:980\r\n";
     assertThat(chosen()).isSameAs(third);
   }
 
   @Test
-  void shouldBeTheOneWithTheSmallestRunIdWhereNothingElseDiffers() {
+  void shouldBreakRemainingTiesBySmallestRunId() {
     second.runId = "0".repeat(40);
     assertThat(chosen()).isSameAs(second);
   }
 
   @Test
-  void shouldRatherBeOneWithASmallPriorityNumberThanOneThatIsAhead() {
+  void shouldRankByPriorityBeforeOffset() {
     second.offset = 1_001;
     third.more = "slave_priority:10\r\n";
     assertThat(chosen()).isSameAs(third);
   }
 
   @Test
-  void shouldNeverBeOneWithoutPriorityOrOneThatIsDown() {
+  void shouldExcludeReplicasThatAreDownOrHavePriorityZero() {
     first.more = "slave_priority:0\r\n";
     second.stop();
     third.more = "master_link_down_since_seconds:301\r\n";
@@ -68,7 +68,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
-  void shouldNotBeOneThatIsFarAheadInAnotherHistory() {
+  void shouldNotSelectAReplicaWithAnUnrelatedReplicationId() {
     second.history = "c".repeat(40);
     second.offset = 9_000_000;
     second.more = "slave_priority:1\r\n";
@@ -77,7 +77,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
-  void shouldHoldWhatMostHaveWhereTheMastersHistoryIsUnknown() {
+  void shouldUseTheMajorityReplicationIdIfTheMastersIsUnknown() {
     master.history = "0".repeat(40);
     second.history = "c".repeat(40);
     second.offset = 9_000_000;
@@ -86,7 +86,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
-  void shouldCompareWithAReplicaThatHasGoneOnFromTheSameHistory() {
+  void shouldRankADivergedReplicaByItsDivergencePoint() {
     second.history = "c".repeat(40);
     second.offset = 9_000_000;
     second.more = "master_replid2:" + "a".repeat(40) + "\r\nsecond_repl_offset:1101\r\n";

@@ -25,7 +25,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldMakeAReplicaOfOneThatHasTurnedIntoAMaster() {
+  void shouldDemoteAReplicaThatReportsTheMasterRole() {
     replica.lead();
     world.pass(15_000);
     assertThat(replica.heard).noneMatch(command -> command.startsWith("SLAVEOF"));
@@ -38,7 +38,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldSetAReplicaRightThatFollowsAnother() {
+  void shouldReconfigureAReplicaWithTheWrongMaster() {
     replica.masterHost = "10.0.0.7";
     world.pass(25_000);
     assertThat(world.events).isEmpty();
@@ -48,7 +48,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldSetNobodyRightWhileTheMasterIsNotSound() {
+  void shouldNotReconfigureReplicasWhileTheMasterIsUnhealthy() {
     master.isSilent = true;
     replica.lead();
     world.pass(60_000);
@@ -56,7 +56,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldKnowAReplicaOnceThatHasMoved() {
+  void shouldDeduplicateAReplicaThatChangedItsAddress() {
     FakeServer moved = world.server("10.0.0.9", 6379).follow(master);
     moved.runId = replica.runId;
     replica.stop();
@@ -77,7 +77,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldNotTakeTheMasterItselfForAReplica() {
+  void shouldNotMistakeTheMasterForAReplica() {
     FakeServer sameMaster = world.server("127.0.0.1", 6379);
     sameMaster.runId = master.runId;
     master.replicas.add(sameMaster);
@@ -102,7 +102,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldNotTellClientsOfReplicasThatAreNotAnnounced() {
+  void shouldHideUnannouncedReplicasFromClients() {
     replica.more = "replica_announced:0\r\n";
     world.pass(12_000);
     assertThat(world.ask("replicas", "m")).isEqualTo(new Reply.Items(List.of()));
@@ -110,7 +110,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldReadWhatOldServersTellOfTheirReplicas() {
+  void shouldParseTheLegacyInfoFormatForReplicas() {
     InfoReport report =
         InfoReport.read(
             "role:master\r\nslave0:10.0.0.7,6380,online\r\nslave1:x\r\n", InfoReport.NONE);

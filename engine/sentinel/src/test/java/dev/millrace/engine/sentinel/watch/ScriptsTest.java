@@ -23,7 +23,7 @@ class ScriptsTest {
   }
 
   @Test
-  void shouldForgetACallThatHasSucceeded() {
+  void shouldDequeueAScriptThatSucceeded() {
     call("/a");
     assertThat(world.programs.getFirst().words()).containsExactly("/a", "argument");
     assertThat(scripts.running()).isOne();
@@ -33,7 +33,7 @@ class ScriptsTest {
   }
 
   @Test
-  void shouldTryAgainLaterWhenThatIsWantedOrTheProgramDied() {
+  void shouldRetryWithBackoffAfterExitCodeOneOrASignal() {
     call("/a");
     end(0, 1, 0);
     world.now += 29_999;
@@ -56,7 +56,7 @@ class ScriptsTest {
   }
 
   @Test
-  void shouldGiveUpAtOnceAfterAnyOtherFailure() {
+  void shouldNotRetryAfterExitCodeTwo() {
     call("/a");
     end(0, 2, 0);
     assertThat(scripts.calls()).isEmpty();
@@ -64,7 +64,7 @@ class ScriptsTest {
   }
 
   @Test
-  void shouldEndAProgramThatTakesTooLong() {
+  void shouldKillAScriptThatTimesOut() {
     call("/a");
     world.now += 60_001;
     scripts.tick();
@@ -74,7 +74,7 @@ class ScriptsTest {
   }
 
   @Test
-  void shouldTryAgainWhereNothingCanBeStarted() {
+  void shouldRetryIfTheScriptCannotBeStarted() {
     world.canStart = false;
     call("/a");
     assertThat(scripts.running()).isZero();
@@ -85,7 +85,7 @@ class ScriptsTest {
   }
 
   @Test
-  void shouldRunSixteenAtOnceAndKeepTheLatestOfTheRest() {
+  void shouldRunAtMostSixteenScriptsAndDropTheOldestWhenTheQueueIsFull() {
     for (int i = 0; i < 300; i++) {
       call("/" + i);
     }

@@ -30,7 +30,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldGoThroughAllStepsAndTellThem() {
+  void shouldEmitAnEventForEveryFailoverStep() {
     String id = ((Reply.Text) world.ask("myid")).text();
     assertThat(world.takeEvents("+slave"))
         .containsExactly(
@@ -95,7 +95,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldGiveUpWhereNoReplicaWillDo() {
+  void shouldAbortIfNoReplicaIsEligible() {
     first.more = "slave_priority:0\r\n";
     second.more = "slave_priority:0\r\n";
     world.pass(11_000);
@@ -106,7 +106,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldGiveUpWhenTheReplicaDoesNotBecomeAMaster() {
+  void shouldAbortIfThePromotionTimesOut() {
     master.stop();
     world.pass(20_000);
     assertThat(world.events)
@@ -123,7 +123,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldLetOnlyAsManyReplicasSyncAtOnceAsIsSet() {
+  void shouldHonorParallelSyncs() {
     FakeServer third = world.server("10.0.0.4", 6379).follow(master);
     world.pass(11_000);
     replaceMaster();
@@ -141,7 +141,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldGoOnWithoutAReplicaThatDoesNotFollow() {
+  void shouldSkipAReplicaWhoseReconfigurationTimesOut() {
     replaceMaster();
     world.pass(9_000);
     assertThat(world.events).doesNotContain("+failover-end master m 10.0.0.1 6379");
@@ -153,7 +153,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldEndInTimeWhateverTheReplicasDo() {
+  void shouldFinishAtTheFailoverTimeoutEvenIfReplicasAreStillSyncing() {
     FakeServer third = world.server("10.0.0.4", 6379).follow(master);
     world.pass(11_000);
     replaceMaster();
@@ -170,7 +170,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldReplaceANewMasterThatDiesBeforeAllFollow() {
+  void shouldFailOverAgainIfTheNewMasterDiesDuringReconfiguration() {
     replaceMaster();
     second.stop();
     world.pass(4_500);

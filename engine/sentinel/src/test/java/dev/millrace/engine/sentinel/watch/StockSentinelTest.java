@@ -181,12 +181,12 @@ class StockSentinelTest {
         "set m client-reconfig-script /bin/true",
         "set m auth-pass secret",
       })
-  void shouldAnswerAsAStockSentinel(String command) {
+  void shouldReplyLikeAStockSentinel(String command) {
     assertThat(ours(command)).isEqualTo(stock(command));
   }
 
   @Test
-  void shouldWriteWhatAStockSentinelWrites() throws IOException {
+  void shouldSaveTheSameConfigurationAsAStockSentinel() throws IOException {
     List<String> lines = new ArrayList<>();
     OURS.sentinel.lines().forEach(line -> lines.add(String.join(" ", line)));
     assertThat(lines).containsExactlyElementsOf(DIRECTIVES);

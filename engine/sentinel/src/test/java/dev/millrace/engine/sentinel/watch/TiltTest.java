@@ -20,7 +20,7 @@ class TiltTest {
   }
 
   @Test
-  void shouldDoNothingAfterAPauseUntilThingsAreClear() {
+  void shouldTakeNoActionUntilTiltModeEnds() {
     world.now += 2_500;
     master.stop();
     world.pass(29_000);
@@ -33,7 +33,7 @@ class TiltTest {
   }
 
   @Test
-  void shouldNotTellOthersThatAMasterIsDown() {
+  void shouldNotReportAMasterAsDownInTiltMode() {
     master.stop();
     world.pass(3_000);
     String[] question = {"is-master-down-by-addr", "10.0.0.1", "6379", "0", "*"};
@@ -44,7 +44,7 @@ class TiltTest {
   }
 
   @Test
-  void shouldGoOnAfterTheClockWasSetBackForLong() {
+  void shouldResumeAfterALargeBackwardClockJump() {
     world.now -= 3_600_000;
     world.pass(31_000);
     world.events.clear();

@@ -32,7 +32,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldVoteForTheFirstWhoAsksInAnEpoch() {
+  void shouldVoteForTheFirstCandidateInEachEpoch() {
     assertThat(ask(world, 3, ONE)).isEqualTo(vote(0, ONE, 3));
     assertThat(ask(world, 3, OTHER)).isEqualTo(vote(0, ONE, 3));
     assertThat(ask(world, 2, OTHER)).isEqualTo(vote(0, ONE, 3));
@@ -44,7 +44,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldNotFollowAnybodyToAnEpochThatIsTheLast() {
+  void shouldIgnoreOutOfRangeEpochs() {
     assertThat(ask(world, Long.MAX_VALUE, ONE)).isEqualTo(vote(0, "*", 0));
     assertThat(ask(world, -5, ONE)).isEqualTo(vote(0, "*", 0));
     world.sentinel.hello("10.0.1.1,1," + ONE + ",18446744073709551611,m,10.0.0.1,6379,0");
@@ -67,7 +67,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldNotVoteWhileNothingCanBeSaved() {
+  void shouldWithholdItsVoteWhileSavingFails() {
     world.diskFailure = "No space left on device";
     assertThat(ask(world, 1, ONE)).isEqualTo(vote(0, "*", 0));
     world.diskFailure = null;
@@ -101,7 +101,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldLeadOnlyWithAMajorityOfAllItKnows() {
+  void shouldRequireAMajorityOfAllKnownSentinels() {
     world.peer("10.0.1.1", "m").watch(true);
     for (int i = 2; i < 5; i++) {
       world.peer("10.0.1." + i, "m").stop();
@@ -114,7 +114,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldSeekVotesAgainWhenTheyWereSplit() {
+  void shouldRetryTheElectionAfterASplitVote() {
     FakeServer rival = world.peer("10.0.1.1", "m").watch(true);
     rival.answers.put(
         "SENTINEL",
@@ -129,7 +129,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldLetAnotherLeadThatItHasVotedFor() {
+  void shouldDelayItsOwnFailoverAfterVotingForAPeer() {
     world.peer("10.0.1.1", "m").watch(true);
     ask(world, 5, ONE);
     world.pass(20_000);
@@ -142,7 +142,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldNotReplaceAMasterThatIsBackBeforeTheVotesAreThere() {
+  void shouldNotFailOverIfTheMasterRecoversDuringTheElection() {
     FakeServer master = world.server("10.0.0.1", 6379);
     FakeServer peer = world.peer("10.0.1.1", "m").watch(true);
     world.pass(1_000);

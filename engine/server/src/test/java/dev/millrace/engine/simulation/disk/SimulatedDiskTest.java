@@ -53,7 +53,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void theFsyncAfterAFailedOneMaySucceedWithoutThePages() throws IOException {
+  void aRetriedFsyncMaySucceedAlthoughPagesWereDropped() throws IOException {
     WholeFile.write(file, file.resolveSibling("fresh"), new byte[0]);
     try (FileChannel open = FileChannel.open(file)) {
       for (int i = 0; i < 20; i++) {
@@ -81,7 +81,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aFullDiskTakesThePartOfAWriteThatFits() throws IOException {
+  void aFullDiskShouldCauseAPartialWrite() throws IOException {
     disk.fillUpTo(4096);
     try (SegmentFile segment = new FileSegmentStore(file).create("segment")) {
       assertThatThrownBy(() -> segment.write(ByteBuffer.allocate(5000), 0))

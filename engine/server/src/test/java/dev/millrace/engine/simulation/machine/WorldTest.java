@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class WorldTest {
   @Test
   @Simulated
-  void aServerKeepsItsWritesOverACrash() {
+  void writesShouldSurviveACrash() {
     SimulatedServer server = SimulatedServer.start("appendfsync always");
     write(server, "k", 20);
     server.client().text("EVAL", "return redis.call('SET', 'script', 1)", 0);
@@ -51,7 +51,7 @@ class WorldTest {
   }
 
   @Test
-  void oneSeedGivesOneTrace() {
+  void theSameSeedShouldProduceTheSameTrace() {
     Trace first = World.run(1, WorldTest::replicate);
     Trace again = World.run(1, WorldTest::replicate);
 
@@ -63,7 +63,7 @@ class WorldTest {
 
   @Test
   @Tag("long")
-  void oneSeedGivesTheSameScheduleInAnotherJvmWithOtherCores() throws IOException {
+  void theScheduleShouldNotDependOnTheJvmInstanceOrCoreCount() throws IOException {
     List<String> command = new ArrayList<>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
     command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
@@ -177,7 +177,7 @@ class WorldTest {
   }
 
   @Test
-  void threadsThatSleepInAMonitorTakeTurnsInAnOrderThatTheSeedDecides() {
+  void theSeedShouldDetermineTheOrderOfMonitorAcquisition() {
     assertThat(turns(1)).hasSize(8).isEqualTo(turns(1)).isNotEqualTo(turns(2));
   }
 

@@ -121,7 +121,7 @@ class PlantedServerMistakesTest {
 
   @ParameterizedTest
   @EnumSource
-  void theSimulationFinds(Mistake mistake) throws ReflectiveOperationException {
+  void theSimulationShouldDetectTheInjectedBug(Mistake mistake) throws ReflectiveOperationException {
     LongFunction<?> mutated =
         (LongFunction<?>)
             new MutatingLoader(mistake.mutations)

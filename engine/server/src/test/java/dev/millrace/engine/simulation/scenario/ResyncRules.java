@@ -52,7 +52,7 @@ final class ResyncRules {
     this.tally = tally;
     this.world = world;
     this.deployment = deployment;
-    deployment.members().forEach(member -> member.onLogLine(line -> judge(member, line)));
+    deployment.members().forEach(member -> member.onLogLine(line -> checkLogLine(member, line)));
   }
 
   /** Records when a replica has reached the master's most recently polled offset. */
@@ -75,7 +75,7 @@ final class ResyncRules {
     }
   }
 
-  private void judge(Member member, String line) {
+  private void checkLogLine(Member member, String line) {
     Matcher decision = FULL.matcher(line);
     if (decision.find()) {
       Member replica = deployment.at(decision.group(1));

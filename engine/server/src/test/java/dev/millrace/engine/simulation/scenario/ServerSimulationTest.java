@@ -28,7 +28,7 @@ class ServerSimulationTest {
   }
 
   @Test
-  void serversKeepTheirPromisesUnderFaultsThatReachTheirMechanisms() {
+  void invariantsShouldHoldUnderRandomFaultsWithSufficientCoverage() {
     Tally tally = new Tally();
     // Few runs fill several slabs, so these seeds need not include one that defragments.
     Map<Coverage.Mechanism, Integer> runs = runAll(0, DEFAULT_SEEDS, tally);
@@ -45,7 +45,7 @@ class ServerSimulationTest {
 
   @Test
   @Tag("long")
-  void serversKeepTheirPromisesForMoreSeeds() {
+  void invariantsShouldHoldForMoreSeeds() {
     long first = Long.getLong("millrace.seed", DEFAULT_SEEDS);
     runAll(
         first,

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Watcher {
 
-  private static final long LOOK_EVERY_BYTES = 128 << 10;
+  private static final long SAMPLE_EVERY_BYTES = 128 << 10;
 
   /**
    * The state of a process after its last round.
@@ -248,18 +248,18 @@ final class Watcher {
           new LastRound(
               id, isPlain, durable, log == null ? -1 : ages.roundEndUpTo(log.writtenOffset()));
       if (isAtItsOffset || !stream.isFollowing()) {
-        look(id);
+        sampleDataset(id);
       }
       hasLoaded = true;
     }
 
-    private void look(String id) {
+    private void sampleDataset(String id) {
       long offset = position.offset();
       boolean isMaster = !stream.isFollowing();
       if (!hasLoaded
           || !id.equals(seenId)
           || stream.restarts() != seenRestarts
-          || offset >= seenOffset + LOOK_EVERY_BYTES) {
+          || offset >= seenOffset + SAMPLE_EVERY_BYTES) {
         Check check =
             !hasLoaded ? Check.RECOVERED_DATA : isMaster ? Check.MASTER_DATA : Check.REPLICA_DATA;
         History own = isMaster ? ownHistory() : null;

@@ -44,9 +44,9 @@ final class Agreement {
       if (other != null) {
         return node + " has the same epoch as " + other;
       }
-      String wrong = self.isMaster() ? null : withReplica(node, living);
+      String wrong = self.isMaster() ? null : replicaProblem(node, living);
       for (SimulatedNode witness : living) {
-        wrong = wrong == null ? differently(witness, node, slots) : wrong;
+        wrong = wrong == null ? viewMismatch(witness, node, slots) : wrong;
       }
       if (wrong != null) {
         return wrong;
@@ -55,7 +55,7 @@ final class Agreement {
     return served.cardinality() == SlotTable.SLOTS ? null : "slots are served by nobody";
   }
 
-  private static @Nullable String withReplica(SimulatedNode node, List<SimulatedNode> living) {
+  private static @Nullable String replicaProblem(SimulatedNode node, List<SimulatedNode> living) {
     Node master = node.self().master();
     SimulatedNode followed = node.server.master();
     return master == null
@@ -71,7 +71,7 @@ final class Agreement {
    * Describes how the witness's view of a node differs from that node's actual state; null if they
    * match.
    */
-  private static @Nullable String differently(
+  private static @Nullable String viewMismatch(
       SimulatedNode witness, SimulatedNode node, BitSet slots) {
     Cluster cluster = witness.cluster();
     Node self = node.self();

@@ -46,7 +46,7 @@ final class Disk {
   void write(String content, Consumer<@Nullable String> then) {
     if (network.planted == Mistake.HASTY_DISK) {
       node.after(1, () -> then.accept(null));
-      node.after(HASTY_MILLIS, () -> keep(content));
+      node.after(HASTY_MILLIS, () -> persist(content));
       return;
     }
     if (network.planted == Mistake.FORGETFUL_DISK && network.random.nextBoolean()) {
@@ -60,13 +60,13 @@ final class Disk {
         () -> {
           boolean fails = full;
           if (!fails || network.random.nextBoolean()) {
-            keep(content);
+            persist(content);
           }
           node.after(network.random.nextInt(3), () -> then.accept(fails ? "No space left" : null));
         });
   }
 
-  private void keep(String content) {
+  private void persist(String content) {
     file = content;
     underway = null;
     node.observer.kept(node, content);
@@ -75,7 +75,7 @@ final class Disk {
   /** Called when the process dies. Randomly persists or drops the write in progress. */
   void abandoned() {
     if (underway != null && network.random.nextBoolean()) {
-      keep(underway);
+      persist(underway);
     }
     underway = null;
   }

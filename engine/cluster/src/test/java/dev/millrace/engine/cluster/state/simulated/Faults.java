@@ -93,7 +93,7 @@ final class Faults {
     SimulatedNode node = one();
     return switch (random.nextInt(18)) {
       case 0, 1, 2 -> killed(node);
-      case 3 -> dyingWhenItHurts(node);
+      case 3 -> crashAtCriticalPoint(node);
       case 4, 5 -> stopped(node);
       case 6, 7 -> isolated(node);
       case 8 -> together("heard by nobody", node, others(node, other -> cut(node, other)));
@@ -187,7 +187,7 @@ final class Faults {
 
   // Crashes at critical points
 
-  private Fault dyingWhenItHurts(SimulatedNode node) {
+  private Fault crashAtCriticalPoint(SimulatedNode node) {
     moment = Moment.values()[1 + random.nextInt(Moment.values().length - 1)];
     deaths = 1;
     return new Fault("the next dies when it " + moment, node, () -> moment = Moment.NONE);

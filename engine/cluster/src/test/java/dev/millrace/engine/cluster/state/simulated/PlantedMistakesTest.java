@@ -14,7 +14,7 @@ class PlantedMistakesTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void shouldBeNoticedWithinFewSeeds(Mistake mistake) {
+  void shouldDetectTheInjectedBugWithinAFewSeeds(Mistake mistake) {
     assertThat(LongStream.rangeClosed(1, FEW_SEEDS).anyMatch(seed -> breaks(seed, mistake)))
         .isTrue();
   }

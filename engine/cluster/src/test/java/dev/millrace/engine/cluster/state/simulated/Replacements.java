@@ -59,7 +59,7 @@ final class Replacements {
     moving.forEach(SimulatedNode::kill);
     moving.forEach(node -> node.moveTo(addresses.removeLast()));
     startInAnyOrder(moving);
-    agree();
+    awaitConvergence();
   }
 
   /** Two nodes swap addresses and all others get new ones, so every saved address is wrong. */
@@ -76,7 +76,7 @@ final class Replacements {
     List<SimulatedNode> others = nodes.subList(2, nodes.size());
     others.forEach(SimulatedNode::move);
     startInAnyOrder(others);
-    agree();
+    awaitConvergence();
   }
 
   private static boolean knowsAddress(SimulatedNode witness, SimulatedNode node) {
@@ -101,7 +101,7 @@ final class Replacements {
     requireServed(written);
     user.forget(id);
     user.meet(master, nodes.getLast());
-    agree();
+    awaitConvergence();
   }
 
   // Restored volumes
@@ -113,7 +113,7 @@ final class Replacements {
     volumes.forEach(SimulatedNode::restore);
     network.hasRestoredVolumes = true;
     startInAnyOrder(shard, 400);
-    agree();
+    awaitConvergence();
     requireServed(
         volumes.values().stream()
             .map(Volume::data)
@@ -133,7 +133,7 @@ final class Replacements {
     startInAnyOrder(shard.subList(1, shard.size()), 400);
     List<SimulatedNode> living = nodes.stream().filter(SimulatedNode::runs).toList();
     List<SimulatedNode> outside = living.stream().filter(node -> !shard.contains(node)).toList();
-    await("the remedy is named", () -> outside.stream().allMatch(node -> names(node, "TAKEOVER")));
+    await("the remedy is named", () -> outside.stream().allMatch(node -> reportsRemedy(node, "TAKEOVER")));
     user.failover(shard.get(1), Failover.TAKEN);
     agreement.accept(living, patienceMillis);
   }
@@ -172,15 +172,15 @@ final class Replacements {
     for (SimulatedNode replica : replicas) {
       Broken.unless(replica.server.has(written), "%s has rolled back", replica);
       Broken.unless(
-          !replica.cluster().isOk() && names(replica, "FAILOVER FORCE"), "%s is ok", replica);
+          !replica.cluster().isOk() && reportsRemedy(replica, "FAILOVER FORCE"), "%s is ok", replica);
     }
     if (random.nextBoolean()) {
       user.failover(replicas.getFirst(), Failover.FORCED);
-      agree();
+      awaitConvergence();
       requireServed(written);
     } else {
       replicas.forEach(replica -> user.replicate(replica, master));
-      agree();
+      awaitConvergence();
       requireServed(fresh);
     }
   }
@@ -196,10 +196,10 @@ final class Replacements {
     shard.forEach(node -> volumes.put(node, node.snapshot()));
     user.moveSlot(slot, source, target);
     timeline.pass(3_000);
-    agree();
+    awaitConvergence();
     volumes.forEach(SimulatedNode::restore);
     shard.forEach(SimulatedNode::start);
-    await("the remedy is named", () -> nodes.stream().allMatch(n -> names(n, "--cluster fix")));
+    await("the remedy is named", () -> nodes.stream().allMatch(n -> reportsRemedy(n, "--cluster fix")));
     for (SimulatedNode node : nodes) {
       Broken.unless(
           !node.cluster().isAvailable(slot, requireNonNull(node.cluster().slots().owner(slot))),
@@ -207,7 +207,7 @@ final class Replacements {
           node);
     }
     user.fix(slot, target);
-    agree();
+    awaitConvergence();
   }
 
   /** A master is restored from before its promotion, and its former master serves another shard. */
@@ -220,7 +220,7 @@ final class Replacements {
     shard.stream()
         .filter(node -> node != restored)
         .forEach(node -> user.replicate(node, otherMasters(restored).getFirst()));
-    agree();
+    awaitConvergence();
     timeline.pass(3_000);
     failOverTo(former);
     int elsewhere = replicatedWrite(former);
@@ -229,9 +229,9 @@ final class Replacements {
     restored.start();
     timeline.pass(patienceMillis);
     Broken.unless(restored.server.has(volume.data().dataset()), "%s has lost its data", restored);
-    Broken.unless(names(restored, "TAKEOVER"), "%s names no remedy", restored);
+    Broken.unless(reportsRemedy(restored, "TAKEOVER"), "%s names no remedy", restored);
     user.failover(restored, Failover.TAKEN);
-    agree();
+    awaitConvergence();
     requireServed(volume.data().dataset());
     requireServed(elsewhere);
   }
@@ -239,7 +239,7 @@ final class Replacements {
   private void failOverTo(SimulatedNode replica) {
     user.failover(replica, Failover.AGREED);
     await("a failover", () -> replica.self().isMaster());
-    agree();
+    awaitConvergence();
   }
 
   private List<SimulatedNode> otherMasters(SimulatedNode master) {
@@ -255,7 +255,7 @@ final class Replacements {
     List<SimulatedNode> others = new ArrayList<>(otherMasters(master));
     others.sort(Comparator.comparing(node -> node.self().id()));
     user.bumpEpoch(others.getFirst());
-    agree();
+    awaitConvergence();
     isolate(master, nodes, 400);
     user.bumpEpoch(master);
     user.bumpEpoch(others.getLast());
@@ -270,7 +270,7 @@ final class Replacements {
     List<SimulatedNode> slower = nodes.stream().filter(node -> node != others.getLast()).toList();
     isolate(master, slower, 500);
     master.start();
-    agree();
+    awaitConvergence();
     requireServed(written);
   }
 
@@ -291,7 +291,7 @@ final class Replacements {
    * Whether the node's fault message contains the remedy. With {@code
    * cluster-require-full-coverage}, its state must also not be ok.
    */
-  private boolean names(SimulatedNode node, String remedy) {
+  private boolean reportsRemedy(SimulatedNode node, String remedy) {
     return node.cluster().fault().contains(remedy)
         && !(configuration.requireFullCoverage() && node.cluster().isOk());
   }
@@ -326,7 +326,7 @@ final class Replacements {
    */
   private List<SimulatedNode> shard() {
     timeline.pass(8_000);
-    agree();
+    awaitConvergence();
     SimulatedNode master = requireNonNull(nodes.getLast().server.master());
     List<SimulatedNode> shard = new ArrayList<>(List.of(master));
     nodes.stream().filter(node -> node.server.master() == master).forEach(shard::add);
@@ -355,7 +355,7 @@ final class Replacements {
     timeline.pass(withinMillis);
   }
 
-  private void agree() {
+  private void awaitConvergence() {
     timeline.pass(1_000);
     agreement.accept(nodes, patienceMillis);
   }

@@ -46,7 +46,7 @@ final class SimulatedServer implements Host {
   private String masterIp = "";
 
   /** Incremented on each change of master, so that data from an earlier link is ignored. */
-  private int followed;
+  private int linkGeneration;
 
   private long copiedMillis;
   private int lagMillis;
@@ -163,7 +163,7 @@ final class SimulatedServer implements Host {
     masterIp = ip;
     hasTakenWrites = false;
     copiedMillis = 0;
-    int link = ++followed;
+    int link = ++linkGeneration;
     if (!isMaster()) {
       node.after(network.random.nextInt(FIRST_COPY_MILLIS), () -> copy(link));
     }
@@ -171,7 +171,7 @@ final class SimulatedServer implements Host {
 
   /** Copies the master's current data and schedules the next copy. */
   private void copy(int link) {
-    if (link != followed) {
+    if (link != linkGeneration) {
       return;
     }
     SimulatedNode from = master();
@@ -214,7 +214,7 @@ final class SimulatedServer implements Host {
   }
 
   private void take(int link, long sentMillis, Data copy) {
-    if (link == followed && sentMillis > copiedMillis) {
+    if (link == linkGeneration && sentMillis > copiedMillis) {
       gaveWritesUp |= ownWrite > 0 && !writes.has(copy.dataset, ownWrite);
       ownWrite = 0;
       copiedMillis = sentMillis;

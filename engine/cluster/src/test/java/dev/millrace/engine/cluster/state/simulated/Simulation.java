@@ -49,7 +49,7 @@ final class Simulation implements Observer {
   void run(Trouble trouble) {
     run(() -> {
       switch (trouble) {
-        case ANY -> loseAnything();
+        case ANY -> injectRandomFaults();
         case ELECTIONS -> loseVoters();
         case NONE -> replaceMaster();
         case HANDOVER -> disturbHandover();
@@ -96,7 +96,7 @@ final class Simulation implements Observer {
     await(nodes, CREATION_MILLIS);
   }
 
-  private void loseAnything() {
+  private void injectRandomFaults() {
     for (int count = 1 + random.nextInt(12); count > 0; count--) {
       if (random.nextInt(3) == 0) {
         user.change();
@@ -105,7 +105,7 @@ final class Simulation implements Observer {
       }
       timeline.pass(random.nextInt(5_000));
     }
-    agree();
+    repairAndConverge();
   }
 
   /** Several replicas run for election in the same epoch, and voters crash right after voting. */
@@ -116,7 +116,7 @@ final class Simulation implements Observer {
       timeline.pass(random.nextInt(400));
     }
     timeline.pass(random.nextInt(10_000));
-    agree();
+    repairAndConverge();
   }
 
   /** Without faults, a manual failover completes quickly and loses no writes. */
@@ -126,7 +126,7 @@ final class Simulation implements Observer {
     user.failover(replica, Failover.AGREED);
     timeline.pass(1_000);
     Broken.unless(replica.self().isMaster(), "%s was to be the master, and is not", replica);
-    agree();
+    repairAndConverge();
     for (SimulatedNode node : network.nodes) {
       Broken.unless(!node.server.gaveWritesUp(), "%s had writes that are lost", node);
     }
@@ -147,7 +147,7 @@ final class Simulation implements Observer {
     network.slowDown(3);
     network.nodes.forEach(node -> node.server.lag(0));
     network.nodes.forEach(node -> node.disk.slow(false));
-    agree();
+    repairAndConverge();
   }
 
   /** Migrates slots while nodes crash right after acknowledging a step. */
@@ -158,7 +158,7 @@ final class Simulation implements Observer {
       faults.killObedient(1 + random.nextInt(2));
     }
     timeline.pass(10_000);
-    agree();
+    repairAndConverge();
   }
 
   /**
@@ -177,7 +177,7 @@ final class Simulation implements Observer {
   }
 
   /** Repairs all faults, then checks that the cluster converges and stays converged. */
-  private void agree() {
+  private void repairAndConverge() {
     faults.mendAll();
     timeline.pass(5_000);
     user.closeSlots();

@@ -19,14 +19,14 @@ class SimulationTest {
   private static final long SEEDS = Long.getLong("cluster.seeds", 60);
 
   @Test
-  void shouldKeepTheirPromisesWhateverFails() {
+  void invariantsShouldHoldUnderRandomFaults() {
     seeds(1, SEEDS / 4).forEach(SimulationTest::simulate);
   }
 
   @Test
   @Tag("long")
   @DisabledIfSystemProperty(named = "cluster.seed", matches = ".+")
-  void shouldKeepTheirPromisesWithTheRemainingSeeds() {
+  void invariantsShouldHoldWithTheRemainingSeeds() {
     seeds(SEEDS / 4 + 1, SEEDS).forEach(SimulationTest::simulate);
   }
 

@@ -31,7 +31,7 @@ class SlotMoveSimulationTest {
   @ParameterizedTest
   @Tag("long")
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void shouldNoticeAShortcut(Shortcut shortcut) {
+  void shouldDetectAnInjectedImporterBug(Shortcut shortcut) {
     assertThatThrownBy(() -> completedImports(1, 60, shortcut))
         .hasMessageContaining("has lost writes");
   }

@@ -70,11 +70,11 @@ final class User {
     });
   }
 
-  private void inTurn(List<Step> steps) {
+  private void runInOrder(List<Step> steps) {
     if (!steps.isEmpty()) {
       network.timeline.after(
           random.nextInt(PAUSE_MILLIS),
-          () -> steps.getFirst().take(() -> inTurn(steps.subList(1, steps.size()))));
+          () -> steps.getFirst().take(() -> runInOrder(steps.subList(1, steps.size()))));
     }
   }
 
@@ -126,7 +126,7 @@ final class User {
   }
 
   /** The responsive nodes whose own state matches the predicate. */
-  private List<SimulatedNode> those(Predicate<Node> kind) {
+  private List<SimulatedNode> nodesMatching(Predicate<Node> kind) {
     return network.nodes.stream().filter(node -> node.answers() && kind.test(node.self())).toList();
   }
 
@@ -136,7 +136,7 @@ final class User {
 
   /** Sends CLUSTER FAILOVER to a random replica. */
   void failover(Failover how) {
-    List<SimulatedNode> replicas = those(Node::isReplica);
+    List<SimulatedNode> replicas = nodesMatching(Node::isReplica);
     if (!replicas.isEmpty()) {
       failover(one(replicas), how);
     }
@@ -149,8 +149,8 @@ final class User {
   }
 
   private void giveReplica() {
-    List<SimulatedNode> replicas = those(Node::isReplica);
-    List<SimulatedNode> masters = those(Node::hasSlots);
+    List<SimulatedNode> replicas = nodesMatching(Node::isReplica);
+    List<SimulatedNode> masters = nodesMatching(Node::hasSlots);
     if (!replicas.isEmpty() && !masters.isEmpty()) {
       replicate(one(replicas), one(masters));
     }
@@ -161,9 +161,9 @@ final class User {
     if (Agreement.missing(network.nodes) != null) {
       return;
     }
-    List<SimulatedNode> owners = those(Node::hasSlots);
+    List<SimulatedNode> owners = nodesMatching(Node::hasSlots);
     SimulatedNode from = one(owners);
-    SimulatedNode to = one(those(Node::isMaster));
+    SimulatedNode to = one(nodesMatching(Node::isMaster));
     if (from == to) {
       return;
     }
@@ -176,7 +176,7 @@ final class User {
     for (int slot : slots) {
       steps.addAll(moving(slot, from, to));
     }
-    inTurn(steps);
+    runInOrder(steps);
   }
 
   private List<Step> moving(int slot, SimulatedNode from, SimulatedNode to) {
@@ -205,7 +205,7 @@ final class User {
 
   /** Removes a replica from the cluster and re-adds it later. */
   private void removeReplica() {
-    List<SimulatedNode> replicas = those(Node::isReplica);
+    List<SimulatedNode> replicas = nodesMatching(Node::isReplica);
     if (replicas.isEmpty()) {
       return;
     }
@@ -246,7 +246,7 @@ final class User {
   }
 
   void moveSlot(int slot, SimulatedNode from, SimulatedNode to) {
-    inTurn(moving(slot, from, to));
+    runInOrder(moving(slot, from, to));
   }
 
   // Repair

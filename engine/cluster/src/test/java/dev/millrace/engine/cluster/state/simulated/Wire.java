@@ -22,7 +22,7 @@ final class Wire implements Connection {
 
   private final SimulatedNode owner;
   private final Network network;
-  private final ArrayDeque<Underway> underway = new ArrayDeque<>();
+  private final ArrayDeque<Underway> inFlight = new ArrayDeque<>();
   private final List<byte[]> early = new ArrayList<>();
   private @Nullable Wire peer;
   private @Nullable Link link;
@@ -73,14 +73,14 @@ final class Wire implements Connection {
     return () -> {
       peer = other;
       if (open) {
-        owner.receive(this::stand);
+        owner.receive(this::established);
       } else {
         other.travel(0, other::lose);
       }
     };
   }
 
-  private void stand() {
+  private void established() {
     early.forEach(this::send);
     Link own = link;
     if (open && own != null) {
@@ -103,15 +103,15 @@ final class Wire implements Connection {
 
   private void travel(int bytes, Runnable heard) {
     long arrival = network.timeline.now() + network.latency();
-    underway.add(new Underway(arrival, bytes, heard));
+    inFlight.add(new Underway(arrival, bytes, heard));
     bytesUnderway += bytes;
-    if (underway.size() == 1) {
+    if (inFlight.size() == 1) {
       awaitFirst();
     }
   }
 
   private void awaitFirst() {
-    long millis = underway.element().arrivalMillis - network.timeline.now();
+    long millis = inFlight.element().arrivalMillis - network.timeline.now();
     network.timeline.after(Math.max(0, millis), this::arrive);
   }
 
@@ -122,10 +122,10 @@ final class Wire implements Connection {
       return;
     }
     lostInARow = 0;
-    Underway first = underway.remove();
+    Underway first = inFlight.remove();
     bytesUnderway -= first.bytes;
     owner.receive(first.heard);
-    if (!underway.isEmpty()) {
+    if (!inFlight.isEmpty()) {
       awaitFirst();
     }
   }

@@ -20,7 +20,7 @@ class NetworkTest {
   }
 
   @Test
-  void shouldKeepTheOrderWithinAConnectionHoweverLongEachMessageTakes() {
+  void shouldPreserveMessageOrderDespiteRandomLatency() {
     Caller caller = new Caller(network, server);
     network.slowDown(900);
     IntStream.range(0, 50).forEach(i -> caller.send("INCR writes"));
@@ -30,7 +30,7 @@ class NetworkTest {
   }
 
   @Test
-  void shouldDeliverWhatACutHeldBackOnceItIsMended() {
+  void shouldDeliverPendingMessagesWhenAPartitionHeals() {
     Caller caller = new Caller(network, server);
     assertThat(caller.ask("PING")).isEqualTo("PONG");
     network.cut(server, caller);
@@ -42,7 +42,7 @@ class NetworkTest {
   }
 
   @Test
-  void shouldRefuseConnectionsToADeadProcessAndTellThoseThatItHad() {
+  void shouldCloseExistingAndRefuseNewConnectionsToADeadProcess() {
     Caller early = new Caller(network, server);
     assertThat(early.ask("PING")).isEqualTo("PONG");
     server.kill();
@@ -53,7 +53,7 @@ class NetworkTest {
   }
 
   @Test
-  void shouldAnswerLateWhenAProcessWasStopped() {
+  void aSuspendedProcessShouldReplyAfterResuming() {
     Caller caller = new Caller(network, server);
     server.stop();
     assertThat(caller.ask("PING")).isEmpty();
@@ -63,7 +63,7 @@ class NetworkTest {
   }
 
   @Test
-  void shouldLeaveTheRestUndoneWhenItIsKilledInTheMiddle() {
+  void killHereShouldAbortCurrentAndScheduledWork() {
     List<String> done = new ArrayList<>();
     server.after(10, () -> done.add("never"));
     server.receive(() -> {
@@ -78,7 +78,7 @@ class NetworkTest {
   }
 
   @Test
-  void shouldLeaveANameWithWhoeverMovesToAnotherAddress() {
+  void aHostNameShouldResolveToTheMachinesNewAddress() {
     String before = server.address;
     network.giveAddress(server);
     assertThat(network.resolve("server")).isEqualTo(server.address).isNotEqualTo(before);

@@ -149,8 +149,8 @@ final class Promises {
     String[] parts = text.split(",");
     it.id = parts[2];
     String name = parts[4];
-    grows(it.said, who, "current-epoch", Long.parseLong(parts[3]));
-    grows(it.said, who, "config-epoch " + name, Long.parseLong(parts[7]));
+    requireMonotonic(it.said, who, "current-epoch", Long.parseLong(parts[3]));
+    requireMonotonic(it.said, who, "config-epoch " + name, Long.parseLong(parts[7]));
     Term term = new Term(name, Long.parseLong(parts[7]));
     String other = masters.putIfAbsent(term, parts[5]);
     Broken.unless(
@@ -195,7 +195,7 @@ final class Promises {
       if (line.get(0).endsWith("-epoch")) {
         String what = String.join(" ", line.subList(0, line.size() - 1));
         long epoch = Long.parseLong(line.getLast());
-        grows(seen(who).written, who, what, epoch);
+        requireMonotonic(seen(who).written, who, what, epoch);
         if (what.equals("current-epoch")) {
           seen(who).epoch = Math.max(epoch, seen(who).epoch);
         }
@@ -205,7 +205,7 @@ final class Promises {
     }
   }
 
-  private static void grows(Map<String, Long> epochs, String who, String what, long epoch) {
+  private static void requireMonotonic(Map<String, Long> epochs, String who, String what, long epoch) {
     Long before = epochs.put(what, epoch);
     Broken.unless(
         before == null || before <= epoch, "%s has %s %d after %d", who, what, epoch, before);

@@ -96,7 +96,7 @@ class ReturningServersTest {
   }
 
   @Test
-  void shouldLeaveAnUnrelatedServerAtAReplicasAddressAloneEvenInAFailover() {
+  void shouldNotReconfigureAnUnrelatedServerEvenDuringAFailover() {
     withSeeds(simulation -> {
       Group group = simulation.group();
       SimulatedRedis replica = group.servers().getLast();

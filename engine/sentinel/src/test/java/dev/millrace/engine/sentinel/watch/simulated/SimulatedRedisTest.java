@@ -20,7 +20,7 @@ class SimulatedRedisTest {
   }
 
   @Test
-  void shouldConfirmAWriteOnceAReplicaHasIt() {
+  void waitShouldCountOnlyReplicasThatHaveTheWrite() {
     Caller caller = new Caller(network, master);
     assertThat(caller.ask("INCR writes")).isEqualTo("1");
     assertThat(caller.ask("WAIT 1 1000")).isEqualTo("1");
@@ -31,7 +31,7 @@ class SimulatedRedisTest {
   }
 
   @Test
-  void shouldLoseWhatOnlyTheOldMasterHadWhenItFollowsTheNewOne() {
+  void shouldLoseUnreplicatedWritesWhenTheOldMasterIsDemoted() {
     Caller atMaster = new Caller(network, master);
     Caller atReplica = new Caller(network, replica);
     atMaster.ask("INCR writes");
@@ -66,7 +66,7 @@ class SimulatedRedisTest {
   }
 
   @Test
-  void shouldDoAllOrNothingOfATransactionAndCloseOtherClients() {
+  void shouldRunTransactionsAtomicallyAndSupportClientKill() {
     Caller other = new Caller(network, replica);
     Caller caller = new Caller(network, replica);
     other.ask("SUBSCRIBE news");
@@ -87,7 +87,7 @@ class SimulatedRedisTest {
   }
 
   @Test
-  void shouldComeBackWithWhatWasOnItsDisk() {
+  void shouldRestorePersistedStateOnRestart() {
     Caller caller = new Caller(network, master);
     caller.ask("INCR writes");
     network.timeline.pass(100);

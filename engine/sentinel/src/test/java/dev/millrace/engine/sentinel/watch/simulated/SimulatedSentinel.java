@@ -84,8 +84,8 @@ final class SimulatedSentinel extends Machine implements World {
             sentinel.answer(
                 rest,
                 reply -> {
-                  Reply said = asTheWorldHasIt(Mistake.OBLIGING_VOTER, rest, reply);
-                  answer(asTheWorldHasIt(Mistake.PESSIMISTIC_WIRE, rest, said));
+                  Reply said = withInjectedBug(Mistake.OBLIGING_VOTER, rest, reply);
+                  answer(withInjectedBug(Mistake.PESSIMISTIC_WIRE, rest, said));
                   observer.answers(SimulatedSentinel.this, rest, said);
                 });
           }
@@ -96,7 +96,7 @@ final class SimulatedSentinel extends Machine implements World {
   }
 
   /** Alters an is-master-down-by-addr reply if the given bug is injected. */
-  private Reply asTheWorldHasIt(Mistake mistake, List<String> words, Reply reply) {
+  private Reply withInjectedBug(Mistake mistake, List<String> words, Reply reply) {
     if (network.planted != mistake
         || !words.get(0).equals("is-master-down-by-addr")
         || !(reply instanceof Reply.Items items)) {

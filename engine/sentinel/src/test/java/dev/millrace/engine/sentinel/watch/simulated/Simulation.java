@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 
 /** One simulation run. The seed determines the servers, the Sentinels and the fault schedule. */
 final class Simulation implements SimulatedSentinel.Observer {
-  private static final long ACQUAINTANCE_MILLIS = 30_000;
+  private static final long DISCOVERY_MILLIS = 30_000;
   private static final long REPLACEMENT_MILLIS = 90_000;
   private static final long AGREEMENT_MILLIS = 120_000;
 
@@ -45,7 +45,7 @@ final class Simulation implements SimulatedSentinel.Observer {
   void run(Runnable scenario) {
     try {
       cluster.start();
-      await(cluster::isAcquainted, ACQUAINTANCE_MILLIS);
+      await(cluster::isAcquainted, DISCOVERY_MILLIS);
       timeline.pass(random.nextInt(20_000));
       scenario.run();
     } catch (Broken broken) {
@@ -60,10 +60,10 @@ final class Simulation implements SimulatedSentinel.Observer {
     switch (random.nextInt(10)) {
       case 0, 1 -> loseOneServer();
       case 2, 3 -> loseVoters();
-      case 4 -> loseNothing();
+      case 4 -> failOverManually();
       case 5 -> misleadMaster();
       case 6 -> restartMaster();
-      default -> loseAnything();
+      default -> injectRandomFaults();
     }
   }
 
@@ -80,7 +80,7 @@ final class Simulation implements SimulatedSentinel.Observer {
         .allMatch(sentinel -> Cluster.named(sentinel, group()).equals(server.announcedHost()));
   }
 
-  private void loseAnything() {
+  private void injectRandomFaults() {
     for (int count = 1 + random.nextInt(14); count > 0; count--) {
       faults.strike(40_000);
       timeline.pass(random.nextInt(10_000));
@@ -114,7 +114,7 @@ final class Simulation implements SimulatedSentinel.Observer {
   }
 
   /** A manual failover must lose no acknowledged write, even without WAIT. */
-  private void loseNothing() {
+  private void failOverManually() {
     Group group = cluster.groups.get(0);
     faults.replaceMaster(group);
     timeline.pass(30_000);

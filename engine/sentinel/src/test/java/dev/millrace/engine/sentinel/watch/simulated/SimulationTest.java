@@ -20,14 +20,14 @@ class SimulationTest {
   private static final long SEEDS = Long.getLong("sentinel.seeds", 100);
 
   @Test
-  void shouldKeepTheirPromisesWhateverFails() {
+  void invariantsShouldHoldUnderRandomFaults() {
     seeds(1, SEEDS / 4).forEach(SimulationTest::simulate);
   }
 
   @Test
   @Tag("long")
   @DisabledIfSystemProperty(named = "sentinel.seed", matches = ".+")
-  void shouldKeepTheirPromisesWithTheRemainingSeeds() {
+  void invariantsShouldHoldWithTheRemainingSeeds() {
     seeds(SEEDS / 4 + 1, SEEDS).forEach(SimulationTest::simulate);
   }
 

@@ -26,7 +26,7 @@ final class Socket {
   private static final int RESENT_AFTER_MILLIS = 400;
 
   final Machine owner;
-  private final ArrayDeque<Consumer<End>> underway = new ArrayDeque<>();
+  private final ArrayDeque<Consumer<End>> inFlight = new ArrayDeque<>();
   private final ArrayDeque<Consumer<End>> early = new ArrayDeque<>();
   private @Nullable End end;
   private @Nullable Socket peer;
@@ -75,10 +75,10 @@ final class Socket {
     other.peer = this;
     there.receive(() -> other.end = there.accept(other));
     Network network = owner.network;
-    network.timeline.after(network.latency(), () -> owner.receive(() -> stand(other)));
+    network.timeline.after(network.latency(), () -> owner.receive(() -> established(other)));
   }
 
-  private void stand(Socket other) {
+  private void established(Socket other) {
     peer = other;
     if (!open) {
       other.travel(end -> other.end("Connection reset"));
@@ -107,7 +107,7 @@ final class Socket {
 
   private void travel(Consumer<End> heard) {
     Network network = owner.network;
-    underway.add(heard);
+    inFlight.add(heard);
     lastArrival = Math.max(lastArrival, network.timeline.now() + network.latency());
     network.timeline.after(lastArrival - network.timeline.now(), this::arrive);
   }
@@ -117,7 +117,7 @@ final class Socket {
       owner.network.timeline.after(RESENT_AFTER_MILLIS, this::arrive);
       return;
     }
-    Consumer<End> heard = underway.remove();
+    Consumer<End> heard = inFlight.remove();
     owner.receive(() -> {
       if (open && end != null) {
         heard.accept(end);

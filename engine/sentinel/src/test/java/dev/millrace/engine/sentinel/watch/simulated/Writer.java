@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * replication.
  */
 final class Writer extends Machine {
-  private static final int PATIENCE_MILLIS = 3_000;
+  private static final int TIMEOUT_MILLIS = 3_000;
 
   private final String master;
   private final List<SimulatedSentinel> sentinels;
@@ -54,20 +54,20 @@ final class Writer extends Machine {
             there.close();
             write(connect(network.resolve(host.text()), Integer.parseInt(port.text())));
           } else {
-            again();
+            retry();
           }
         });
   }
 
   private Connection connect(String address, int port) {
-    Connection made = new Link(this, address, port, why -> again());
+    Connection made = new Link(this, address, port, why -> retry());
     connection = made;
-    unlessSooner(PATIENCE_MILLIS, this::again);
+    scheduleNext(TIMEOUT_MILLIS, this::retry);
     return made;
   }
 
   private void write(Connection there) {
-    unlessSooner(PATIENCE_MILLIS, this::again);
+    scheduleNext(TIMEOUT_MILLIS, this::retry);
     there.send(
         List.of("INCR", "writes"),
         write -> {
@@ -75,7 +75,7 @@ final class Writer extends Machine {
             written.add((int) number.value());
             there.send(List.of("WAIT", "1", "1000"), replicas -> written(there, number, replicas));
           } else {
-            again();
+            retry();
           }
         });
   }
@@ -85,21 +85,21 @@ final class Writer extends Machine {
       if (count.value() > 0) {
         confirmed.add((int) write.value());
       }
-      unlessSooner(300 + network.random.nextInt(300), () -> write(there));
+      scheduleNext(300 + network.random.nextInt(300), () -> write(there));
     } else {
-      again();
+      retry();
     }
   }
 
-  private void again() {
+  private void retry() {
     if (connection != null) {
       connection.close();
     }
-    unlessSooner(500, this::ask);
+    scheduleNext(500, this::ask);
   }
 
   /** Schedules the next step, cancelling any previously scheduled step. */
-  private void unlessSooner(long millis, Runnable work) {
+  private void scheduleNext(long millis, Runnable work) {
     int step = ++steps;
     after(
         millis,
