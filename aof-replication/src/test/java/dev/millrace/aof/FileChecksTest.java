@@ -187,8 +187,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource(names = "DECAYED", mode = EnumSource.Mode.EXCLUDE)
-  void l8_externalChangesToAVerifiedFileShouldBeDetectedOnUse(Harm how)
-      throws IOException {
+  void l8_externalChangesToAVerifiedFileShouldBeDetectedOnUse(Harm how) throws IOException {
     harm(fileOf(0), how);
     log.checks().checkFrom(0);
     assertThat(log.held().start()).isEqualTo(segment(1).range().start());

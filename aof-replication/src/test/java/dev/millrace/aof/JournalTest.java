@@ -315,8 +315,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldRewriteDataAfterFsyncFailsWithEnospcBeforeReportingItDurable()
-      throws IOException {
+  void shouldRewriteDataAfterFsyncFailsWithEnospcBeforeReportingItDurable() throws IOException {
     for (FsyncPolicy policy : List.of(FsyncPolicy.ALWAYS, FsyncPolicy.EVERYSEC)) {
       log.configure(LogFixture.OPTIONS.withFsync(policy));
       append(stream.add(TestStream.select(0)));

@@ -102,8 +102,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_writesAfterACleanStopShouldNotExtendTheOldHistoryIfTheirIdIsLost()
-      throws IOException {
+  void l5_writesAfterACleanStopShouldNotExtendTheOldHistoryIfTheirIdIsLost() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -152,8 +151,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_anOldIdShouldStayValidAcrossSeveralCrashesWithoutWrites()
-      throws IOException {
+  void l5_anOldIdShouldStayValidAcrossSeveralCrashesWithoutWrites() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     ReplicationHistory before = fixture.log.history();
     MemoryLedger ledger = fixture.ledger.reopened();

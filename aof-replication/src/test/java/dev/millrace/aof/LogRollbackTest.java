@@ -77,7 +77,8 @@ class LogRollbackTest {
   /** Covers divergence points inside and at the start of the last two segments. */
   @ParameterizedTest
   @ValueSource(strings = {"last", "middle", "start of last", "start of middle"})
-  void shouldTruncateAtTheDivergencePointAndSaveTheDiscardedWrites(String where) throws IOException {
+  void shouldTruncateAtTheDivergencePointAndSaveTheDiscardedWrites(String where)
+      throws IOException {
     LogFixture fixture = written(3);
     long last = fixture.log.segments().get(2).range().start();
     long middle = fixture.log.segments().get(1).range().start();

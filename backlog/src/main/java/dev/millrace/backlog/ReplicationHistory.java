@@ -127,7 +127,8 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    */
   public ReplicationHistory adopt(ReplicationHistory masters, long offset) {
     List<Earlier> all = new ArrayList<>(masters.earlier());
-    for (Earlier each : masters.id().equals(id) ? earlier : earlierAfterSwitch(offset, masters.id())) {
+    for (Earlier each :
+        masters.id().equals(id) ? earlier : earlierAfterSwitch(offset, masters.id())) {
       if (find(masters.earlier(), each.id()) == null) {
         all.add(each);
       }

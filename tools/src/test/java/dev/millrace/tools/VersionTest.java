@@ -20,7 +20,8 @@ class VersionTest {
     "docs/java.md, <version>(.+)</version>",
     "docs/install.md, millrace:(\\d\\S+)"
   })
-  void theFirstVersionInEachFileShouldMatchTheServerVersion(String file, String version) throws IOException {
+  void theFirstVersionInEachFileShouldMatchTheServerVersion(String file, String version)
+      throws IOException {
     String text = Files.readString(Path.of("..", file));
 
     assertThat(Pattern.compile(version).matcher(text).results().map(match -> match.group(1)))

@@ -51,7 +51,6 @@ public record Manifest(
    */
   public record Entry(SegmentName segment, long sequence) {}
 
-  
   public static final Manifest EMPTY = new Manifest(null, 0, List.of());
 
   public Manifest {

@@ -215,7 +215,8 @@ final class SlotMove implements Callable<Integer> {
   }
 
   /** Migrates with CLUSTER MIGRATION, killing the source midway if {@code --kill-after} is set. */
-  private String migrateAtomically(List<MeasuredServer> nodes) throws IOException, InterruptedException {
+  private String migrateAtomically(List<MeasuredServer> nodes)
+      throws IOException, InterruptedException {
     int target = nodes.getLast().port();
     cli(target, "cluster", "migration", "import", "0", Integer.toString(slots - 1));
     if (killAfterSeconds > 0) {

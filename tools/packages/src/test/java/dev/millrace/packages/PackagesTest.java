@@ -294,8 +294,8 @@ class PackagesTest {
 
   @ParameterizedTest
   @CsvSource({"enable, enabled", "disable, disabled"})
-  void upgradeFromTheFirstReleaseShouldKeepConfigDataAndServiceState(
-      String choice, String state) throws Exception {
+  void upgradeFromTheFirstReleaseShouldKeepConfigDataAndServiceState(String choice, String state)
+      throws Exception {
     String script =
         """
         mkdir -p old/DEBIAN old/etc/millrace old/usr/lib/systemd/system

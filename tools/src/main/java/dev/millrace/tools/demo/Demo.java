@@ -268,7 +268,8 @@ final class Demo {
             secondsSince(began)));
   }
 
-  private static void awaitCaughtUp(RespConnection toMaster, RespConnection toReplica, long deadline)
+  private static void awaitCaughtUp(
+      RespConnection toMaster, RespConnection toReplica, long deadline)
       throws IOException, InterruptedException {
     while (true) {
       long end = toMaster.info("replication").number("master_repl_offset");

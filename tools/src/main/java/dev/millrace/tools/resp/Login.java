@@ -107,7 +107,8 @@ public final class Login {
     return other;
   }
 
-  private static void authenticate(RespConnection server, String name, String secret) throws IOException {
+  private static void authenticate(RespConnection server, String name, String secret)
+      throws IOException {
     ErrorReply refusal = null;
     try {
       if (!name.isEmpty()) {

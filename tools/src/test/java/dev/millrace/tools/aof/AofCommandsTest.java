@@ -123,7 +123,8 @@ class AofCommandsTest {
   }
 
   @Test
-  void restoreShouldMarkAPossiblyCorruptCommandWithADoubtFile(@TempDir Path other) throws IOException {
+  void restoreShouldMarkAPossiblyCorruptCommandWithADoubtFile(@TempDir Path other)
+      throws IOException {
     String last = segments().getLast();
     long command = startOf(last) + Files.size(log.resolve(last));
     append(last, SET_OF_ZEROS);

@@ -223,8 +223,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldIgnoreAStaleSourceButFailIfItWroteAfterTheHandoff()
-      throws IOException {
+  void shouldIgnoreAStaleSourceButFailIfItWroteAfterTheHandoff() throws IOException {
     beginImport();
     target.at(12, TAKES_OVER);
     target.at(13, "DEL|{t}a");

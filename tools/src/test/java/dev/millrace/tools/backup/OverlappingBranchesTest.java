@@ -79,7 +79,8 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void shouldUseTheNewBranchStartingAtThePromotedMastersFirstWrite(boolean inBucket) throws IOException {
+  void shouldUseTheNewBranchStartingAtThePromotedMastersFirstWrite(boolean inBucket)
+      throws IOException {
     try (SteppedBackup backup = diverged(inBucket, false);
         BranchWriter writer = backup.target.append(master.id())) {
       master.tick(1);

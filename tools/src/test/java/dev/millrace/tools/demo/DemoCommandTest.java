@@ -63,8 +63,7 @@ class DemoCommandTest {
   }
 
   @Test
-  void shouldUseAMillraceReplicaWhenRedisIsNotInstalled(
-      @TempDir Path parent, @TempDir Path empty) {
+  void shouldUseAMillraceReplicaWhenRedisIsNotInstalled(@TempDir Path parent, @TempDir Path empty) {
     StringWriter said = new StringWriter();
     DemoCommand demo = new DemoCommand(new PrintWriter(said, true), false, List.of(empty));
     int status =

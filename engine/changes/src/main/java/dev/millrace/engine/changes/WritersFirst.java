@@ -57,7 +57,8 @@ final class WritersFirst {
     if (nowNanos - sampledNanos >= SAMPLE_NANOS) {
       long millis = TimeUnit.NANOSECONDS.toMillis(nowNanos - sampledNanos);
       double threshold = busy ? RELIEVED_LOAD : BUSY_LOAD;
-      busy = offset - sampledOffset > BUSY_BYTES_PER_MILLI * millis && load.getAsDouble() > threshold;
+      busy =
+          offset - sampledOffset > BUSY_BYTES_PER_MILLI * millis && load.getAsDouble() > threshold;
       sampledNanos = nowNanos;
       sampledOffset = offset;
     }

@@ -28,7 +28,9 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class ChangeStreamTest {
   private static final String KEY = "changes";
-  private static final String[] SERVER_ARGUMENTS = {"--change-stream-key", KEY, "--appendfsync", "always"};
+  private static final String[] SERVER_ARGUMENTS = {
+    "--change-stream-key", KEY, "--appendfsync", "always"
+  };
 
   private InProcessServer server;
   private RespClient client;

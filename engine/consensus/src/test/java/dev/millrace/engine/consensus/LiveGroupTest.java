@@ -111,7 +111,8 @@ class LiveGroupTest {
     }
   }
 
-  private static void assertLinearizable(List<Questioner> clients, String failure, LiveGroup group) {
+  private static void assertLinearizable(
+      List<Questioner> clients, String failure, LiveGroup group) {
     Map<String, List<Operation>> all = new HashMap<>();
     clients.forEach(client ->
         client

@@ -113,8 +113,7 @@ class ShardsTest {
 
   @Test
   @Tag("long")
-  void aFollowerShouldAutoJoinTheClusterBeforeItIsInSyncAndRejectClusterReset()
-      throws Exception {
+  void aFollowerShouldAutoJoinTheClusterBeforeItIsInSyncAndRejectClusterReset() throws Exception {
     int port = ServerProcess.freePort();
     try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
       startNode(nodes, voter, "shard0");

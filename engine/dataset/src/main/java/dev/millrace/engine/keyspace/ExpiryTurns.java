@@ -43,7 +43,8 @@ public final class ExpiryTurns {
       return false;
     }
     long now = keyspace.clock().nanos();
-    long earned = Math.clamp(now - lastAccrualNanos, 0, 100 * SLICE_NANOS_MAX) * expiry.sharePercent();
+    long earned =
+        Math.clamp(now - lastAccrualNanos, 0, 100 * SLICE_NANOS_MAX) * expiry.sharePercent();
     savedNanos = Math.min(SLICE_NANOS_MAX, savedNanos + earned / 100);
     lastAccrualNanos = now;
     if (!busy) {

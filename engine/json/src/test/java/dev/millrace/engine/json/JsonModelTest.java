@@ -64,8 +64,7 @@ class JsonModelTest {
   }
 
   @Test
-  void shouldSnapshotSmallInlineDocumentsConsistently(@TempDir Path directory)
-      throws Exception {
+  void shouldSnapshotSmallInlineDocumentsConsistently(@TempDir Path directory) throws Exception {
     try (ModuleTypeModel model = new ModuleTypeModel(1, JsonPart::new, JsonModelTest::smallWrite)) {
       for (int round = 0; round < 10; round++) {
         model.checkSnapshot(directory.resolve(round + ".rdb"));

@@ -196,7 +196,9 @@ final class JsonParser {
       return Token.NULL;
     }
     boolean mayBeNumber = c == '+' || c == 'i' || c == 'I' || c == 'n' || c == 'N';
-    return mayBeNumber && lenientNumbers && isNonStandardNumber() ? number() : error("invalid token");
+    return mayBeNumber && lenientNumbers && isNonStandardNumber()
+        ? number()
+        : error("invalid token");
   }
 
   private Token bool(boolean value, int length) {

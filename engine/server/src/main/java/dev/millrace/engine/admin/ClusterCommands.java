@@ -96,9 +96,7 @@ public final class ClusterCommands implements CommandGroup {
             .tips(NONDETERMINISTIC)
             .summary("Lists which node serves which slots."));
     to.subcommand(
-        query("links", "7.0.0", 2)
-            .tips(NONDETERMINISTIC)
-            .summary("Lists the cluster bus links."));
+        query("links", "7.0.0", 2).tips(NONDETERMINISTIC).summary("Lists the cluster bus links."));
     to.subcommand(query("myid", "3.0.0", 2).summary("Returns this node's ID."));
     to.subcommand(
         query("myshardid", "7.2.0", 2)

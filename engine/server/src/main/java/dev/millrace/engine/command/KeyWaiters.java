@@ -65,7 +65,6 @@ public final class KeyWaiters implements AutoCloseable {
   private final KeyTable<WaitedKey> keys;
   private final Set<KeyWait> timed = new LinkedHashSet<>();
 
-  
   public KeyWaiters(Keyspace keyspace, SlabAllocator memory, Clients clients) {
     this.keyspace = keyspace;
     this.keys = new KeyTable<>(memory, WaitedKey::new);

@@ -123,7 +123,8 @@ final class Rollback {
     }
   }
 
-  private long rollBackTo(MasterLink link, ForkPoint fork, RollbackStart.Terms terms, SegmentedLog log)
+  private long rollBackTo(
+      MasterLink link, ForkPoint fork, RollbackStart.Terms terms, SegmentedLog log)
       throws IOException, InterruptedException {
     BaseInfo base = baseBefore(log, fork.offset());
     long from = base == null ? 0 : base.offset();

@@ -102,7 +102,10 @@ final class HeapGuard implements Gatekeeper, Periodic {
     collection.start(nowMillis);
     long keptPercent = heap.heapUsedBytes() / Math.max(1, max / 100);
     Room before = room;
-    room = keptPercent < HIGH_PERCENT ? Room.ENOUGH : keptPercent < CRITICAL_PERCENT ? Room.LITTLE : Room.NONE;
+    room =
+        keptPercent < HIGH_PERCENT
+            ? Room.ENOUGH
+            : keptPercent < CRITICAL_PERCENT ? Room.LITTLE : Room.NONE;
     if (room != before) {
       LOG.warn(
           room == Room.ENOUGH

@@ -283,7 +283,8 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
       }
     }
 
-    private void handleTruncatedTail(Path file, long end, long lost, boolean last) throws IOException {
+    private void handleTruncatedTail(Path file, long end, long lost, boolean last)
+        throws IOException {
       if (last && config.persistence.aofLoadTruncated.value()) {
         LOG.warn(
             "the append only file {} ends in the middle of a command or transaction:"

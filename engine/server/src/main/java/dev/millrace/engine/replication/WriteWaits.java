@@ -104,7 +104,8 @@ final class WriteWaits {
 
     @Override
     boolean isOver() {
-      return (!needsLocal || !log.isWanted() || isLocallyDurable()) && replicas.durable(offset) >= wanted;
+      return (!needsLocal || !log.isWanted() || isLocallyDurable())
+          && replicas.durable(offset) >= wanted;
     }
 
     @Override

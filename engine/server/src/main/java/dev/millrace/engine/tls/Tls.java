@@ -204,7 +204,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   /** Java's engine cannot turn resumption off; it can only make sessions short. */
-  private static void configureSessions(@Nullable SSLSessionContext sessions, TlsSettings settings) {
+  private static void configureSessions(
+      @Nullable SSLSessionContext sessions, TlsSettings settings) {
     if (sessions != null) {
       boolean caching = settings.sessionCaching.value();
       sessions.setSessionCacheSize(caching ? settings.sessionCacheSize.intValue() : 1);

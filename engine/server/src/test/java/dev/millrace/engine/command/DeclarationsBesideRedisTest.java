@@ -115,7 +115,8 @@ class DeclarationsBesideRedisTest {
         "flags",
         new TreeSet<>(
             command.flags().stream()
-                .filter(flag -> flag != CommandFlag.MAY_REPLICATE) // COMMAND does not report this flag
+                .filter(
+                    flag -> flag != CommandFlag.MAY_REPLICATE) // COMMAND does not report this flag
                 .map(CommandFlag::word)
                 .toList()));
     out.put("categories", new TreeSet<>(command.categories().stream().map(c -> "@" + c).toList()));

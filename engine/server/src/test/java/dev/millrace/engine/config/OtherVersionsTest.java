@@ -76,7 +76,8 @@ class OtherVersionsTest {
   }
 
   @Test
-  void rewriteShouldNotAddSettingsImpliedByConsensusVoters(@TempDir Path directory) throws Exception {
+  void rewriteShouldNotAddSettingsImpliedByConsensusVoters(@TempDir Path directory)
+      throws Exception {
     Path file = Files.writeString(directory.resolve("r.conf"), "consensus-voters 127.0.0.1:1\n");
     loader.load(Files.readString(file));
     assertThat(config.consensus.lead(config.replication, config.persistence, config.cluster))

@@ -94,8 +94,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldStartOnlyOnAConsistentDatasetAndStopOnlyWhenAllIsApplied()
-      throws IOException {
+  void shouldStartOnlyOnAConsistentDatasetAndStopOnlyWhenAllIsApplied() throws IOException {
     assertThat(delay.isOutdated(false)).isFalse();
     delay.adapt(false);
     assertThat(delay.isOn()).isFalse();

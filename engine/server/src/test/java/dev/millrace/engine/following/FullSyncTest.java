@@ -128,8 +128,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void l5_closingTheLinkDuringTheAofSwitchShouldKeepDatasetAndHistory()
-      throws IOException {
+  void l5_closingTheLinkDuringTheAofSwitchShouldKeepDatasetAndHistory() throws IOException {
     SegmentedLog log = openLog();
     hear("before");
     await().until(() -> log.writtenOffset() == parts.stream.offset());

@@ -359,10 +359,7 @@ class DelayedReplicaTest {
         awaitJournaled(master, replica);
         if (random.nextBoolean()) {
           replica.client().call("MILLRACE", "APPLY", "RESUME");
-          await()
-              .alias(told)
-              .atMost(TIMEOUT)
-              .until(() -> replica.digest().equals(master.digest()));
+          await().alias(told).atMost(TIMEOUT).until(() -> replica.digest().equals(master.digest()));
         }
       }
       replica.client().call("MILLRACE", "APPLY", "RESUME");

@@ -107,8 +107,7 @@ class FullSyncTest {
     "bytes after its end, swapdb, yes"
   })
   @Tag("long")
-  void aCorruptRdbShouldBeDiscardedAndRequestedAgain(
-      String fault, String mode, String appendonly) {
+  void aCorruptRdbShouldBeDiscardedAndRequestedAgain(String fault, String mode, String appendonly) {
     try (ScriptedMaster master =
             ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted(fault)));
         InProcessServer replica =
@@ -150,7 +149,8 @@ class FullSyncTest {
               link.send(half);
             });
         InProcessServer replica =
-            InProcessServer.start(directory, "--repl-diskless-load", mode, EVENTS_INTERVAL, "1024")) {
+            InProcessServer.start(
+                directory, "--repl-diskless-load", mode, EVENTS_INTERVAL, "1024")) {
       replica.client().text("SET", "old", "data");
       CountDownLatch hold = new CountDownLatch(1);
       master.then(link -> sendValidRdbAfter(hold, link));
@@ -277,7 +277,13 @@ class FullSyncTest {
                 });
         InProcessServer replica =
             InProcessServer.start(
-                directory, "--appendonly", appendonly, "--replica-read-only", "no", EVENTS_INTERVAL, "1024")) {
+                directory,
+                "--appendonly",
+                appendonly,
+                "--replica-read-only",
+                "no",
+                EVENTS_INTERVAL,
+                "1024")) {
       replica.follow(master.port());
       awaitLoaded(replica, 1000);
       RespClient client = replica.client();
@@ -286,7 +292,8 @@ class FullSyncTest {
       second.countDown();
       await().atMost(TIMEOUT).until(() -> replica.infoNumber("persistence", "async_loading") == 1);
       assertThat(replica.infoNumber("persistence", "loading")).isZero();
-      assertThat(replica.infoNumber("persistence", "loading_total_bytes")).isEqualTo(validRdb.length);
+      assertThat(replica.infoNumber("persistence", "loading_total_bytes"))
+          .isEqualTo(validRdb.length);
       assertThat(client.text("EVAL", "return redis.call('get', KEYS[1])", "1", "mine"))
           .isEqualTo("old");
       assertThat(client.text("FCALL", "f", "0")).isEqualTo("new");
@@ -342,7 +349,8 @@ class FullSyncTest {
   void l5_aReplicaPromotedAfterAFailedLoadShouldStartANewAof(boolean clean) {
     try (ScriptedMaster master =
             ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("a flipped byte")));
-        LiveServer replica = LiveServer.start("--repl-diskless-load", "disabled", EVENTS_INTERVAL, "1024")) {
+        LiveServer replica =
+            LiveServer.start("--repl-diskless-load", "disabled", EVENTS_INTERVAL, "1024")) {
       replica.client().text("SET", "old", "data");
       String before = replica.infoField("replication", "master_replid");
       master.then(link -> {
@@ -380,7 +388,8 @@ class FullSyncTest {
   void l5_aRestartAfterAFailedLoadShouldRecoverTheOldAof() {
     try (ScriptedMaster master =
             ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("cut short")));
-        LiveServer replica = LiveServer.start("--repl-diskless-load", "disabled", EVENTS_INTERVAL, "1024")) {
+        LiveServer replica =
+            LiveServer.start("--repl-diskless-load", "disabled", EVENTS_INTERVAL, "1024")) {
       replica.client().text("SET", "old", "data");
       long end = replica.offset();
       await()

@@ -90,7 +90,8 @@ class LenientMasterTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"7.0", "7.4"})
-  void l5_aReplicaShouldAcceptLenientSyntaxFromItsMasterAndItsAof(String version) throws IOException {
+  void l5_aReplicaShouldAcceptLenientSyntaxFromItsMasterAndItsAof(String version)
+      throws IOException {
     byte[] emptyRdb;
     try (RealRedis redis = RealRedis.start()) {
       redis.client().call("SAVE");

@@ -245,9 +245,7 @@ class RdbChannelTest {
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.client().text("SET", "old", "data");
       replica.follow(master.port());
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> replica.offset() == OFFSET + sent.get() && isUp(replica));
+      await().atMost(TIMEOUT).until(() -> replica.offset() == OFFSET + sent.get() && isUp(replica));
       assertThat(replica.client().text("GET", "counter")).isEqualTo("110");
       assertThat(replica.client().text("EXISTS", "old")).isEqualTo("0");
     }

@@ -213,7 +213,8 @@ class RejoinTest {
   @ParameterizedTest
   @CsvSource({"1gb,0,", "0,1,no base from before the divergence point is retained"})
   @Tag("long")
-  void aRewriteAfterDivergenceShouldNotPreventRollback(String retention, long copies, String reason) {
+  void aRewriteAfterDivergenceShouldNotPreventRollback(
+      String retention, long copies, String reason) {
     try (LiveServer old =
             LiveServer.start("--appendonly", "yes", "--aof-retention-size", retention);
         SlowLink link = SlowLink.to(old.port(), FAST);

@@ -49,7 +49,9 @@ class ReplicationRoundsTest {
         } catch (RuntimeException | AssertionError e) {
           throw new AssertionError(what + chain.resyncs(), e);
         }
-        assertThat(chain.fullSyncs()).as(() -> what + chain.resyncs()).isEqualTo(INITIAL_FULL_SYNCS);
+        assertThat(chain.fullSyncs())
+            .as(() -> what + chain.resyncs())
+            .isEqualTo(INITIAL_FULL_SYNCS);
       }
       chain.compareLogs();
     }

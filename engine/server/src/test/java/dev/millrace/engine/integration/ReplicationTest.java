@@ -94,8 +94,7 @@ class ReplicationTest {
   }
 
   @Test
-  void replconfAloneShouldNotTurnAClientIntoAReplica(
-      @TempDir Path directory) {
+  void replconfAloneShouldNotTurnAClientIntoAReplica(@TempDir Path directory) {
     try (Conversation talk = new Conversation(directory, 1)) {
       talk.say(0, "REPLCONF", "listening-port", "1234", "capa", "eof", "capa", "psync2");
       talk.say(0, "REPLCONF", "rdb-only", "1");

@@ -15,7 +15,8 @@ final class Replies {
    * XINFO fields whose values are ignored, because they describe the stream's internal tree, which
    * differs between the servers.
    */
-  private static final List<String> IMPLEMENTATION_FIELDS = List.of("radix-tree-keys", "radix-tree-nodes");
+  private static final List<String> IMPLEMENTATION_FIELDS =
+      List.of("radix-tree-keys", "radix-tree-nodes");
 
   private final String text;
   private int at;

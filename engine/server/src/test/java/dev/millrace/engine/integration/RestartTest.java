@@ -317,7 +317,8 @@ class RestartTest {
   }
 
   @Test
-  void stockRedisShouldLoadTheSameDatasetFromTheAofDirectory(@TempDir Path directory) throws Exception {
+  void stockRedisShouldLoadTheSameDatasetFromTheAofDirectory(@TempDir Path directory)
+      throws Exception {
     try (InProcessServer server = InProcessServer.start(directory, SMALL)) {
       fill(server);
       rewriteAof(server);

@@ -115,8 +115,7 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void keepalivesShouldPreventATimeoutWhileAReplicaLoads(@TempDir Path directory)
-      throws Exception {
+  void keepalivesShouldPreventATimeoutWhileAReplicaLoads(@TempDir Path directory) throws Exception {
     try (InProcessServer master = InProcessServer.start(directory, "--repl-timeout", "1");
         RespClient replica = RespClient.connect(master.port())) {
       master.client().text("SET", "key", "v");

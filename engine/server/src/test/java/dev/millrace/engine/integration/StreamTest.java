@@ -93,8 +93,7 @@ class StreamTest {
   }
 
   @Test
-  void legacySyncShouldSendTheRdbAndThenTheStream(@TempDir Path directory)
-      throws Exception {
+  void legacySyncShouldSendTheRdbAndThenTheStream(@TempDir Path directory) throws Exception {
     try (InProcessServer master = InProcessServer.start()) {
       writeOneOfEach(master.client());
       Traffic.set(master.port(), "before", 200, 500, 100_000);

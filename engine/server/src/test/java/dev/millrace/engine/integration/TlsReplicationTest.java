@@ -45,8 +45,7 @@ class TlsReplicationTest {
   }
 
   @Test
-  void l1_baseSegmentsAndLiveStreamShouldArriveEncryptedAndUnchanged()
-      throws Exception {
+  void l1_baseSegmentsAndLiveStreamShouldArriveEncryptedAndUnchanged() throws Exception {
     int port = ServerProcess.freePort();
     int replicaPort = ServerProcess.freePort();
     try (InProcessServer master = start(directory, port);

@@ -293,8 +293,7 @@ class TlsTest {
   }
 
   @Test
-  void configSetShouldApplyRenewedCertificatesAndRejectInvalidOnes()
-      throws Exception {
+  void configSetShouldApplyRenewedCertificatesAndRejectInvalidOnes() throws Exception {
     try (InProcessServer server = serve();
         RespClient before = connect()) {
       String file = certificates.certificateFile("server").toString();
@@ -412,7 +411,8 @@ class TlsTest {
   void l7_stalledHandshakesShouldUseLittleMemoryAndNotBlockOtherClients() throws Exception {
     byte[] hello = clientHello();
     List<byte[]> beginnings =
-        List.of(largestIncompleteHello(), hello, Arrays.copyOf(hello, hello.length / 2), new byte[0]);
+        List.of(
+            largestIncompleteHello(), hello, Arrays.copyOf(hello, hello.length / 2), new byte[0]);
     List<Socket> stalled = new ArrayList<>();
     try (InProcessServer server = serve()) {
       assertThat(ping(client)).isEqualTo("+PONG");

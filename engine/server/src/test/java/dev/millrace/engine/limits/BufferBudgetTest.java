@@ -16,7 +16,8 @@ class BufferBudgetTest {
     "1024, 900, 64, 256",
     "0, 0, 64, 1024"
   })
-  void theBudgetShouldDependOnMachineMemoryAndMaxmemory(long machine, long maxmemory, long hold, long close) {
+  void theBudgetShouldDependOnMachineMemoryAndMaxmemory(
+      long machine, long maxmemory, long hold, long close) {
     assertThat(BufferBudget.of(machine << 20, maxmemory << 20))
         .isEqualTo(new BufferBudget(hold << 20, close << 20));
   }

@@ -55,8 +55,7 @@ class ListenersTest {
 
   @ParameterizedTest
   @EnumSource
-  void startupShouldFailIfAnOptionalAddressIsInUse(TransportChoice transport)
-      throws Exception {
+  void startupShouldFailIfAnOptionalAddressIsInUse(TransportChoice transport) throws Exception {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.2"))) {
       assertThatThrownBy(() -> serve(transport, other.getLocalPort(), "-127.0.0.2 127.0.0.3"))
           .hasMessageContaining("127.0.0.2:" + other.getLocalPort());

@@ -130,8 +130,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldExecuteCommandsReceivedBeforeAHalfClose(TransportChoice transport)
-      throws Exception {
+  void shouldExecuteCommandsReceivedBeforeAHalfClose(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
       try (RawClient client = new RawClient(server.server.port())) {
         client.send("NAP\r\n" + PING.repeat(3000));
@@ -202,7 +201,8 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_aFullRingShouldPauseReadsWithoutLosingRequests(TransportChoice transport) throws Exception {
+  void l7_aFullRingShouldPauseReadsWithoutLosingRequests(TransportChoice transport)
+      throws Exception {
     NetworkOptions options = NetworkOptions.on(List.of("127.0.0.1"), 0, 2).with(transport);
     try (FakeExecutor server = new FakeExecutor(options, 2, false)) {
       server.nap = new CountDownLatch(1);
@@ -405,8 +405,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void protectedModeShouldRejectNonLoopbackClients(TransportChoice transport)
-      throws Exception {
+  void protectedModeShouldRejectNonLoopbackClients(TransportChoice transport) throws Exception {
     NetworkOptions options = NetworkOptions.on(List.of("*"), 0, 1).with(transport);
     try (FakeExecutor server = new FakeExecutor(options, 16, false)) {
       for (InetAddress address : addresses()) {
@@ -471,8 +470,8 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_aHalfClosedClientWithUnreadRepliesShouldRemainClosable(
-      TransportChoice transport) throws Exception {
+  void l7_aHalfClosedClientWithUnreadRepliesShouldRemainClosable(TransportChoice transport)
+      throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       client.send("BIG 20000000\r\n").socket.shutdownOutput();

@@ -127,7 +127,8 @@ class ServerPersistenceTest {
   }
 
   private Answer save(boolean mayWait, String name) {
-    return persistence.save(mayWait, saved -> results.add(name + (saved ? " saved" : " not saved")));
+    return persistence.save(
+        mayWait, saved -> results.add(name + (saved ? " saved" : " not saved")));
   }
 
   /** Completes the running snapshot. The next snapshot can start in the next round. */

@@ -110,7 +110,9 @@ class MalformedRequestsTest {
         case 1 -> bytes = Arrays.copyOf(bytes, at);
         default -> {
           byte[] telling =
-              INTERESTING_TOKENS.get(random.nextInt(INTERESTING_TOKENS.size())).getBytes(StandardCharsets.ISO_8859_1);
+              INTERESTING_TOKENS
+                  .get(random.nextInt(INTERESTING_TOKENS.size()))
+                  .getBytes(StandardCharsets.ISO_8859_1);
           int removed = random.nextInt(2) * Math.min(telling.length, bytes.length - at);
           byte[] changed = new byte[bytes.length + telling.length - removed];
           System.arraycopy(bytes, 0, changed, 0, at);

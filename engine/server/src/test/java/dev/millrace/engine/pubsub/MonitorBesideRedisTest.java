@@ -98,7 +98,8 @@ class MonitorBesideRedisTest {
   @Test
   void shouldShowAScriptBeforeTheCommandsItCalls() {
     conversation.play("0 MONITOR");
-    conversation.say(1, "EVAL", "redis.call('set','a','b') return redis.call('get',KEYS[1])", "1", "a");
+    conversation.say(
+        1, "EVAL", "redis.call('set','a','b') return redis.call('get',KEYS[1])", "1", "a");
     conversation.say(1, "EVAL", "return 1", "0");
     conversation.play("1 SELECT|2");
     conversation.say(1, "EVAL", "return redis.pcall('incr','a','b')", "0");

@@ -140,7 +140,8 @@ class LargeValuesSnapshotTest {
 
   @RepeatedTest(3)
   @Tag("long")
-  void shouldSaveLargeValuesThatAreDeletedDuringTheSnapshot(RepetitionInfo repetition) throws Exception {
+  void shouldSaveLargeValuesThatAreDeletedDuringTheSnapshot(RepetitionInfo repetition)
+      throws Exception {
     long seed =
         Long.getLong("millrace.seed", System.nanoTime()) + repetition.getCurrentRepetition();
     System.out.println("seed " + seed);

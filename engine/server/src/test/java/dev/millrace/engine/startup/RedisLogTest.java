@@ -64,7 +64,8 @@ class RedisLogTest {
   @ValueSource(strings = {"yes", "no"})
   void shouldImportEveryKeyAndKeepTheOriginalAof(String preamble) throws Exception {
     String digest =
-        writeRedisAof(directory, "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes");
+        writeRedisAof(
+            directory, "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes");
     Map<String, String> before = contents(directory.resolve("appendonlydir"));
 
     try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
@@ -103,8 +104,8 @@ class RedisLogTest {
 
   @ParameterizedTest
   @CsvSource({"appendonly.aof.manifest, file appendonly.aof seq 1 type b", "temp_x.manifest, ''"})
-  void shouldLoadASingleFileAofAfterAnInterruptedRedisUpgrade(
-      String left, String text) throws Exception {
+  void shouldLoadASingleFileAofAfterAnInterruptedRedisUpgrade(String left, String text)
+      throws Exception {
     Files.writeString(
         directory.resolve("appendonly.aof"), "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n");
     Path log = Files.createDirectory(directory.resolve("appendonlydir"));

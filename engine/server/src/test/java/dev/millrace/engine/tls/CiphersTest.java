@@ -48,7 +48,8 @@ class CiphersTest {
     "ALL:+ECDHE, 5243",
     "ALL:-ECDHE:CHACHA20 @STRENGTH, 54"
   })
-  void shouldSelectTheSameCiphersAsOpenSsl(String expression, String indexes) throws ConfigException {
+  void shouldSelectTheSameCiphersAsOpenSsl(String expression, String indexes)
+      throws ConfigException {
     String[] expected =
         ("01" + indexes).chars().mapToObj(digit -> ENABLED[digit - '0']).toArray(String[]::new);
     assertThat(Ciphers.choose(ENABLED, expression, "")).containsExactly(expected);

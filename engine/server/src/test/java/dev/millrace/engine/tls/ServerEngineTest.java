@@ -344,8 +344,8 @@ class ServerEngineTest {
     "tls-ciphers, AESGCM:ECDHE-RSA-AES128-SHA256, TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256",
     "tls-ciphers, ECDHE-RSA-AES128-GCM-SHA256, BoringSSL rejects this configuration"
   })
-  void shouldFallBackToTheJdkEngineWhenBoringSslCannotBeUsed(String name, String value, String reason)
-      throws Exception {
+  void shouldFallBackToTheJdkEngineWhenBoringSslCannotBeUsed(
+      String name, String value, String reason) throws Exception {
     Tls tls = read(name, value);
     assertThat(tls.engineName()).isEqualTo("java");
     assertThat(tls.engineReason()).contains(reason);

@@ -351,7 +351,9 @@ class TrackingBesideRedisTest {
   @Test
   void shouldInvalidateKeysWhenTheTrackingTableLimitIsLowered() {
     for (List<RespClient> clients :
-        List.of(List.of(conversation.ours(0), conversation.ours(1)), List.of(conversation.real(0), conversation.real(1)))) {
+        List.of(
+            List.of(conversation.ours(0), conversation.ours(1)),
+            List.of(conversation.real(0), conversation.real(1)))) {
       RespClient asking = clients.get(0);
       clients.get(1).text("CLIENT", "TRACKING", "on");
       for (int i = 0; i < 300; i++) {

@@ -66,7 +66,8 @@ final class Handover {
   boolean isReady() {
     long now = world.now();
     boolean ready =
-        stage == Stage.FORCED || (stage == Stage.READY && now - pauseConfirmedMillis <= FRESH_MILLIS);
+        stage == Stage.FORCED
+            || (stage == Stage.READY && now - pauseConfirmedMillis <= FRESH_MILLIS);
     return ready && now <= endsMillis;
   }
 

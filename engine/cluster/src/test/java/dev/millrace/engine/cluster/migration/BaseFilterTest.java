@@ -54,8 +54,7 @@ class BaseFilterTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3})
   @Tag("long")
-  void shouldCopyOnlyTheKeysOfTheRequestedSlotsWithMoreSeeds(long seed)
-      throws IOException {
+  void shouldCopyOnlyTheKeysOfTheRequestedSlotsWithMoreSeeds(long seed) throws IOException {
     shouldCopyOnlyTheKeysOfTheRequestedSlots(seed);
   }
 

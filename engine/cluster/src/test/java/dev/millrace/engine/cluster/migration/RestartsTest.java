@@ -44,7 +44,8 @@ class RestartsTest {
   }
 
   @Test
-  void shouldFollowARestoredMasterOnlyAfterClusterReplicate(@TempDir Path volume) throws IOException {
+  void shouldFollowARestoredMasterOnlyAfterClusterReplicate(@TempDir Path volume)
+      throws IOException {
     try (TwoMasters cluster = new TwoMasters(RestartsTest::withAof, LiveServer::startLean)) {
       ProcessPeer replica = cluster.replica(cluster.first, RestartsTest::withAof);
       replica.client().text("CONFIG", "SET", "cluster-replica-no-failover", "yes");

@@ -103,7 +103,8 @@ public class Member implements CommitOffset.Source {
     peers = new Peers(this, self, host, watch);
     long mayLeadFrom = host.nanos() + promise(longest);
     candidacy =
-        new Candidacy(name, self, host, rollCall, peers.profiles(), timeout / POLLS_PER_TIMEOUT, mayLeadFrom);
+        new Candidacy(
+            name, self, host, rollCall, peers.profiles(), timeout / POLLS_PER_TIMEOUT, mayLeadFrom);
   }
 
   static long promise(long lease) {
@@ -484,7 +485,8 @@ public class Member implements CommitOffset.Source {
     if (known == null || known.epoch() != epoch || leadership != null || !mayLead(known)) {
       return false;
     }
-    becomeCandidate("The leader for epoch " + epoch + " is to be replaced: this node is now a candidate");
+    becomeCandidate(
+        "The leader for epoch " + epoch + " is to be replaced: this node is now a candidate");
     candidacy.hurry();
     host.tickSoon();
     return true;
@@ -566,7 +568,8 @@ public class Member implements CommitOffset.Source {
       watch.introduce(known);
     } else if (mayStand(known)
         && watch.hasWaitedEnough(now, requests.lastReply(), host.lastHeard() + promise(timeout))) {
-      becomeCandidate("Lost contact with leader " + watch.address() + ": this node is now a candidate");
+      becomeCandidate(
+          "Lost contact with leader " + watch.address() + ": this node is now a candidate");
     }
   }
 

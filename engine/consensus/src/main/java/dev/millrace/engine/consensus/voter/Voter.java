@@ -109,7 +109,9 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     if (around != null) {
       boolean listsFollowers = around.config().consensus.followerReads.value();
       List<SentinelEvent> events = SentinelEvent.between(name, before, now, listsFollowers);
-      around.executor().execute(() -> events.forEach(event -> publishEvent(around.channels(), event)));
+      around
+          .executor()
+          .execute(() -> events.forEach(event -> publishEvent(around.channels(), event)));
     }
   }
 

@@ -59,7 +59,6 @@ public final class ListType implements StoredType, ValueLoader {
   private final QuicklistCursor cursor = new QuicklistCursor();
   private long removed;
 
-  
   public ListType(SlabAllocator memory, EncodingLimits settings) {
     this.memory = memory;
     this.settings = settings;

@@ -109,7 +109,8 @@ public final class StreamGroup {
     long read = entriesRead(group);
     if (read != UNKNOWN && !StreamHead.hasGapsFrom(stream, millis, sequence)) {
       entriesRead(group, read + 1);
-    } else if (StreamHead.added(stream) != 0) { // XSETID may have set the counter so high that it wrapped around
+    } else if (StreamHead.added(stream)
+        != 0) { // XSETID may have set the counter so high that it wrapped around
       entriesRead(group, StreamHead.addedUpTo(stream, millis, sequence));
     }
     last(group, millis, sequence);

@@ -60,7 +60,9 @@ final class Questions {
         master.restart != null
             || isReplica && (master.isDown || master.failover != null)
             || isReplica && server.report.linkDownMillis() != 0;
-    return isClose ? Math.min(FAST_INFO_MILLIS, clock.period(Period.INFO)) : clock.period(Period.INFO);
+    return isClose
+        ? Math.min(FAST_INFO_MILLIS, clock.period(Period.INFO))
+        : clock.period(Period.INFO);
   }
 
   private void askForReport(Server server) {

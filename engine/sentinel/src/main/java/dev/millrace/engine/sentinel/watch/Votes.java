@@ -83,7 +83,8 @@ final class Votes {
     int given = votes.values().stream().mapToInt(Integer::intValue).sum();
     int voters = 1 + (int) master.peers.stream().filter(Votes::isThere).count();
     int most = votes.values().stream().mapToInt(Integer::intValue).max().orElse(0);
-    return voters >= votesNeeded(master) && most + Math.max(0, voters - given) < votesNeeded(master);
+    return voters >= votesNeeded(master)
+        && most + Math.max(0, voters - given) < votesNeeded(master);
   }
 
   private static boolean isThere(Peer peer) {

@@ -119,7 +119,8 @@ public final class Slowlog implements CallObserver {
 
   private boolean isSecret(Request request, Command command, int argument) {
     return switch (command.fullName()) {
-      case "config|set" -> argument > 2 && argument % 2 == 1 && setsSensitiveDirective(request, argument);
+      case "config|set" ->
+          argument > 2 && argument % 2 == 1 && setsSensitiveDirective(request, argument);
       case "acl|deluser", "acl|getuser" ->
           argument > 1 && !config.server.redisVersion.value().isRedis70();
       default -> Redaction.isSecret(request, command, argument);

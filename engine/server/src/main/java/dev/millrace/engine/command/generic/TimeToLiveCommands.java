@@ -31,7 +31,8 @@ final class TimeToLiveCommands implements CommandGroup {
             .tips("nondeterministic_output")
             .handledBy(call -> replyWithExpiry(call, false, true)));
     table.add(
-        declaration("expiretime", "7.0.0", "Returns the Unix time in seconds at which a key expires.")
+        declaration(
+                "expiretime", "7.0.0", "Returns the Unix time in seconds at which a key expires.")
             .handledBy(call -> replyWithExpiry(call, true, false)));
     table.add(
         declaration(

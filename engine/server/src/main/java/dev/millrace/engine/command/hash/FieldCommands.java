@@ -242,6 +242,7 @@ final class FieldCommands implements CommandGroup {
   }
 
   private void valueLength(Call call) {
-    call.reply().integer(lookUpField(call, HashCommands.find(call, hashes), 2) ? value.length() : 0);
+    call.reply()
+        .integer(lookUpField(call, HashCommands.find(call, hashes), 2) ? value.length() : 0);
   }
 }

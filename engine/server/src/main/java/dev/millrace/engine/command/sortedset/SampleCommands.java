@@ -92,7 +92,8 @@ final class SampleCommands implements CommandGroup {
   }
 
   /** The reply may contain duplicates. */
-  private void sampleWithReplacement(ReplyWriter reply, long entry, long count, boolean withScores) {
+  private void sampleWithReplacement(
+      ReplyWriter reply, long entry, long count, boolean withScores) {
     header(reply, count, withScores);
     long size = type.size(entry);
     for (long i = 0; i < count && !reply.isOverflowed(); i++) {
@@ -104,7 +105,8 @@ final class SampleCommands implements CommandGroup {
   /**
    * Replies with distinct members. As in Redis, a sample of the whole set is in descending order.
    */
-  private void sampleWithoutReplacement(ReplyWriter reply, long entry, long count, boolean withScores) {
+  private void sampleWithoutReplacement(
+      ReplyWriter reply, long entry, long count, boolean withScores) {
     long size = type.size(entry);
     long wanted = Math.min(count, size);
     header(reply, wanted, withScores);
@@ -119,7 +121,8 @@ final class SampleCommands implements CommandGroup {
    * Selection sampling: scans the set and picks each member with the probability that makes all
    * samples equally likely.
    */
-  private void sampleByScan(ReplyWriter reply, long entry, long size, long wanted, boolean withScores) {
+  private void sampleByScan(
+      ReplyWriter reply, long entry, long size, long wanted, boolean withScores) {
     type.at(entry, size - 1, cursor);
     long left = wanted;
     for (long rank = size - 1; left > 0; rank--) {

@@ -121,7 +121,8 @@ class PlantedServerMistakesTest {
 
   @ParameterizedTest
   @EnumSource
-  void theSimulationShouldDetectTheInjectedBug(Mistake mistake) throws ReflectiveOperationException {
+  void theSimulationShouldDetectTheInjectedBug(Mistake mistake)
+      throws ReflectiveOperationException {
     LongFunction<?> mutated =
         (LongFunction<?>)
             new MutatingLoader(mistake.mutations)

@@ -133,7 +133,9 @@ final class Replacements {
     startInAnyOrder(shard.subList(1, shard.size()), 400);
     List<SimulatedNode> living = nodes.stream().filter(SimulatedNode::runs).toList();
     List<SimulatedNode> outside = living.stream().filter(node -> !shard.contains(node)).toList();
-    await("the remedy is named", () -> outside.stream().allMatch(node -> reportsRemedy(node, "TAKEOVER")));
+    await(
+        "the remedy is named",
+        () -> outside.stream().allMatch(node -> reportsRemedy(node, "TAKEOVER")));
     user.failover(shard.get(1), Failover.TAKEN);
     agreement.accept(living, patienceMillis);
   }
@@ -172,7 +174,9 @@ final class Replacements {
     for (SimulatedNode replica : replicas) {
       Broken.unless(replica.server.has(written), "%s has rolled back", replica);
       Broken.unless(
-          !replica.cluster().isOk() && reportsRemedy(replica, "FAILOVER FORCE"), "%s is ok", replica);
+          !replica.cluster().isOk() && reportsRemedy(replica, "FAILOVER FORCE"),
+          "%s is ok",
+          replica);
     }
     if (random.nextBoolean()) {
       user.failover(replicas.getFirst(), Failover.FORCED);
@@ -199,7 +203,9 @@ final class Replacements {
     awaitConvergence();
     volumes.forEach(SimulatedNode::restore);
     shard.forEach(SimulatedNode::start);
-    await("the remedy is named", () -> nodes.stream().allMatch(n -> reportsRemedy(n, "--cluster fix")));
+    await(
+        "the remedy is named",
+        () -> nodes.stream().allMatch(n -> reportsRemedy(n, "--cluster fix")));
     for (SimulatedNode node : nodes) {
       Broken.unless(
           !node.cluster().isAvailable(slot, requireNonNull(node.cluster().slots().owner(slot))),

@@ -205,7 +205,8 @@ final class Promises {
     }
   }
 
-  private static void requireMonotonic(Map<String, Long> epochs, String who, String what, long epoch) {
+  private static void requireMonotonic(
+      Map<String, Long> epochs, String who, String what, long epoch) {
     Long before = epochs.put(what, epoch);
     Broken.unless(
         before == null || before <= epoch, "%s has %s %d after %d", who, what, epoch, before);
