@@ -12,7 +12,7 @@
 
   <artifactId>millrace-engine-modules</artifactId>
   <packaging>pom</packaging>
-  <name>Millrace: the modules of the server</name>
+  <name>Millrace: server modules</name>
 
   <modules>
     <module>offheap</module>

@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>millrace-changes</artifactId>
-  <name>Millrace: the changes as a stream</name>
+  <name>Millrace: change data capture</name>
 
   <properties>
     <millrace.previous.module>millrace-web</millrace.previous.module>

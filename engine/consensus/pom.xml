@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>millrace-consensus</artifactId>
-  <name>Millrace: voters and the leader they name</name>
+  <name>Millrace: Raft elections and synchronous replication</name>
 
   <properties>
     <millrace.previous.module>millrace-changes</millrace.previous.module>

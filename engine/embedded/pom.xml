@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>millrace-embedded</artifactId>
-  <name>Millrace: in a Java program</name>
+  <name>Millrace: embedded server</name>
 
   <properties>
     <millrace.previous.module>millrace-consensus</millrace.previous.module>

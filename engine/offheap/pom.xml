@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>millrace-offheap</artifactId>
-  <name>Millrace: memory and structures outside the heap</name>
+  <name>Millrace: off-heap memory and data structures</name>
 
   <properties>
     <!--

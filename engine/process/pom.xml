@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>millrace-process</artifactId>
-  <name>Millrace: servers as processes</name>
+  <name>Millrace: server process control</name>
 
   <properties>
     <millrace.previous.module>millrace-lua</millrace.previous.module>

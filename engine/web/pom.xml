@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>millrace-web</artifactId>
-  <name>Millrace: metrics and a page</name>
+  <name>Millrace: metrics, health checks and status page</name>
 
   <properties>
     <millrace.previous.module>millrace-cluster</millrace.previous.module>
