@@ -36,7 +36,7 @@ public final class ConfigRewriter {
   /**
    * Captures the current value of every directive.
    *
-   * @param users the {@code user} lines; empty if an ACL file is used
+   * @param users the "user" lines; empty if an ACL file is used
    * @param all whether to also write directives that have their default value
    */
   public ConfigRewriter(Config config, List<String> users, boolean all) {

@@ -28,7 +28,6 @@ import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.Role;
 import dev.millrace.engine.tracking.Tracking;
 import java.io.IOException;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -100,17 +99,8 @@ public final class Following implements AutoCloseable {
     ageWatch =
         new AgeWatch(
             config, core.condition().age(), storage, link, linkSettings, executor, core.clock());
-    Function<ConditionFile.Kind, ConditionFile> conditionFile =
-        kind ->
-            new ConditionFile(
-                kind,
-                core.environment(),
-                config.persistence.logDirectory(),
-                store.stream()::offset,
-                executor::submit,
-                core.clock());
-    stuckFile = conditionFile.apply(ConditionFile.Kind.STUCK);
-    differsFile = conditionFile.apply(ConditionFile.Kind.DIFFERS);
+    stuckFile = conditionFile(ConditionFile.Kind.STUCK, core, store, executor);
+    differsFile = conditionFile(ConditionFile.Kind.DIFFERS, core, store, executor);
     limitFile =
         new ApplyLimitFile(
             core.environment(), config.persistence.logDirectory(), executor::submit, core.clock());
@@ -373,5 +363,16 @@ public final class Following implements AutoCloseable {
     differsFile.close();
     limitFile.close();
     partialBase.close();
+  }
+
+  private static ConditionFile conditionFile(
+      ConditionFile.Kind kind, Core core, StreamStore store, ExecutorCalls executor) {
+    return new ConditionFile(
+        kind,
+        core.environment(),
+        core.config().persistence.logDirectory(),
+        store.stream()::offset,
+        executor::submit,
+        core.clock());
   }
 }
