@@ -17,15 +17,16 @@ class BlockingKeysInfoTest {
   @Test
   void aKeyShouldCountAsOnNokeyOnlyWhileAConsumerWaitsForIt() {
     try (InProcessServer server = InProcessServer.start();
+        RespClient writer = server.client();
         RespClient popper = server.connect();
         RespClient consumer = server.connect()) {
       popper.sendRaw("BLPOP k 0\r\n".getBytes(UTF_8));
       await().until(() -> server.infoNumber("clients", "blocked_clients") == 1);
-      server.client().text("XGROUP", "CREATE", "k", "g", "$", "MKSTREAM");
+      writer.text("XGROUP", "CREATE", "k", "g", "$", "MKSTREAM");
       consumer.sendRaw("XREADGROUP GROUP g c BLOCK 0 STREAMS k >\r\n".getBytes(UTF_8));
       await().until(() -> server.infoNumber("clients", "total_blocking_keys_on_nokey") == 1);
 
-      server.client().text("XADD", "k", "*", "f", "v");
+      writer.text("XADD", "k", "*", "f", "v");
 
       assertThat(server.info("clients"))
           .containsEntry("total_blocking_keys", "1")

@@ -17,8 +17,8 @@ class NoLoopTrackingTest {
   @Test
   void aWriterShouldBeNotifiedIfAnotherClientChangesTheKeyAfterIt() {
     try (InProcessServer server = InProcessServer.start();
-        RespClient popper = server.connect();
-        RespClient writer = server.connect()) {
+        RespClient writer = server.client();
+        RespClient popper = server.connect()) {
       popper.sendRaw("BLPOP k 0\r\n".getBytes(UTF_8));
       await().until(() -> server.infoNumber("clients", "blocked_clients") == 1);
       writer.call("HELLO", 3);
