@@ -61,6 +61,11 @@ final class KeyChoice {
     return !selection().isEverything() || database != null || newName != null || !prefix.isEmpty();
   }
 
+  /** Whether the operator has asked for keys, even for all, and not for the whole dataset. */
+  boolean wantsOnlyKeys() {
+    return pattern != null || isGiven();
+  }
+
   void validate(CommandLine line) {
     if (database != null && !database.matches(ALL + "|\\d{1,6}")) {
       throw new ParameterException(line, "--db must be a database number or all, not " + database);

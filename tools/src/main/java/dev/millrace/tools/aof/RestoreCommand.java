@@ -296,9 +296,9 @@ public final class RestoreCommand implements Callable<Integer> {
       if (restored == 0) {
         throw new IOException("every chosen key has expired since; add --keep-expired");
       }
-      if (!choice.isGiven() && keys.hasFunctionLibraries() && server != null) {
+      if (!choice.wantsOnlyKeys() && keys.hasFunctionLibraries() && server != null) {
         throw new IOException(
-            "--into restores the keys, but not the function libraries. Restore into a directory, and copy them with FUNCTION DUMP and FUNCTION RESTORE; or ask for keys only, with --keys '*' --db all");
+            "--into restores the keys, but not the function libraries. Restore into a directory, and copy them with FUNCTION DUMP and FUNCTION RESTORE; or ask for keys only, with --keys '*'");
       }
     }
   }
