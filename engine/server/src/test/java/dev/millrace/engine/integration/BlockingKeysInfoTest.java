@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 class BlockingKeysInfoTest {
   @Test
   void aKeyShouldCountAsOnNokeyOnlyWhileAConsumerWaitsForIt() {
-    try (InProcessServer server = InProcessServer.start();
+    try (InProcessServer server = InProcessServer.start("--redis-version", "8.8");
         RespClient writer = server.client();
         RespClient popper = server.connect();
         RespClient consumer = server.connect()) {
