@@ -78,12 +78,12 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
-    <!-- The programs say millrace.process themselves: the log is ours, not an application's. -->
+    <!-- millrace.process marks a standalone process, in which Millrace controls logging, not an embedding application. The server and tools set it themselves. -->
     <millrace.jvm>"@${maven.multiModuleProjectDirectory}/config/jvm.flags" -Dmillrace.process=true</millrace.jvm>
     <!--
-      Checked memory is on in every test. Most of these processes are over before optimised code pays. Without huge pages, with a file for
-      jstat or with Netty's events for JFR, each server takes longer to start. With the JVM's own thresholds for classes
-      and compiled code it collects its whole heap each time one is passed. The simulation needs the fixed hash seed to replay a run, and java.lang to schedule virtual threads.
+      Memory access checks are on in every test. Most test JVMs exit before optimised JIT compilation pays off. Servers start faster with huge pages,
+      without jstat's hsperfdata file and without Netty's JFR events. With the default metaspace and code cache thresholds, the JVM runs a full GC
+      each time one is crossed. The simulation needs the fixed hash seed to replay a run, and java.lang opened to schedule virtual threads.
     -->
     <millrace.test.jvm>${millrace.jvm} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=200m -XX:ReservedCodeCacheSize=200m -Xmx768m -XX:+UseTransparentHugePages -XX:-UsePerfData -Dio.netty.jfr.enabled=false -ea -da:com.lmax.disruptor.SingleProducerSequencer -Dmillrace.memory.checked=true -Dmillrace.memory.hashSeed=1 --add-opens=java.base/java.lang=ALL-UNNAMED -Dio.netty.leakDetection.level=paranoid</millrace.test.jvm>
   </properties>
@@ -188,12 +188,12 @@
         <version>${chronicle-queue.version}</version>
         <exclusions>
           <exclusion>
-            <!-- Reports usage to a remote service and writes into the home folder. -->
+            <!-- Reports usage to a remote service and writes into the home directory. -->
             <groupId>net.openhft</groupId>
             <artifactId>chronicle-analytics</artifactId>
           </exclusion>
           <exclusion>
-            <!-- Native calls for what the ledger does without; to bind them takes a fifth of a start. -->
+            <!-- Native calls for features that the ledger does not use; binding them takes 20 % of the startup time. -->
             <groupId>com.github.jnr</groupId>
             <artifactId>*</artifactId>
           </exclusion>
@@ -240,7 +240,7 @@
         <version>${compress-lzf.version}</version>
       </dependency>
       <dependency>
-        <!-- Only the C library of Lua 5.1 in it is used, through FFM. -->
+        <!-- Only its native Lua 5.1 library is used, through FFM. -->
         <groupId>party.iroiro.luajava</groupId>
         <artifactId>lua51-platform</artifactId>
         <version>${luajava.version}</version>
@@ -498,7 +498,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- Where Maven itself runs on JDK 25 the compiler is warm after the first module (.mvn/jvm.config); else it is a process for each. -->
+            <!-- If Maven runs on JDK 25, javac runs in-process and is warm after the first module (.mvn/jvm.config); otherwise each module starts a javac process. -->
             <fork>false</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
@@ -516,7 +516,7 @@
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <forkCount>2</forkCount>
-            <!-- The longest classes come late in the alphabet: begun first, they end with the others. -->
+            <!-- The slowest test classes come late in the alphabet; starting them first lets them finish with the others. -->
             <runOrder>reversealphabetical</runOrder>
           </configuration>
           <executions>
@@ -553,7 +553,7 @@
           </configuration>
           <dependencies>
             <dependency>
-              <!-- The plugin's own default cannot parse present Java; 12 is the last that runs on 17. -->
+              <!-- The plugin's default Checkstyle cannot parse current Java syntax; version 12 is the last that runs on JDK 17. -->
               <groupId>com.puppycrawl.tools</groupId>
               <artifactId>checkstyle</artifactId>
               <version>12.3.1</version>
@@ -578,7 +578,7 @@
 
   <profiles>
     <profile>
-      <!-- What a public repository asks for beside the sources. -->
+      <!-- Javadoc and signatures, which a public Maven repository requires in addition to the sources. -->
       <id>publish</id>
       <build>
         <plugins>
@@ -615,7 +615,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- The long tier: the tests tagged "long" and no others, one at a time, because some have timing verdicts. -->
+      <!-- The long tier: the tests tagged "long" and no others, one at a time, because some assert on timing. -->
       <id>long</id>
       <properties>
         <millrace.integration.tags>long</millrace.integration.tags>
@@ -659,7 +659,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Error Prone and NullAway see only what is compiled, so a checked build must never find unchecked classes up to date. -->
+      <!-- Error Prone and NullAway see only what is compiled, so a checked build must never reuse classes from an unchecked build. -->
       <id>unchecked</id>
       <activation>
         <property>
@@ -718,7 +718,7 @@
                   <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
                   <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                   <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
-                  <!-- To optimise the compiler for one module costs more than it gives. -->
+                  <!-- For a javac process that compiles one module, the optimising JIT compiler costs more time than it saves. -->
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
                 </compilerArgs>

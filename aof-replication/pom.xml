@@ -48,7 +48,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- PowerCutTest opens thousands of logs, each with an off-heap buffer. Returning each to the kernel would take half of its time. -->
+            <!-- PowerCutTest opens thousands of AOFs, each with an off-heap buffer. Returning each buffer to the kernel would take half of the test's time. -->
             <MALLOC_MMAP_THRESHOLD_>1000000000</MALLOC_MMAP_THRESHOLD_>
             <MALLOC_TRIM_THRESHOLD_>1000000000</MALLOC_TRIM_THRESHOLD_>
             <MALLOC_TOP_PAD_>67108864</MALLOC_TOP_PAD_>

@@ -34,7 +34,7 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <!-- Makes the runners of the *Stress classes, which HandOffStressTest forks. -->
+              <!-- Generates the jcstress runners for the *Stress classes, which HandOffStressTest runs in child JVMs. -->
               <annotationProcessorPaths combine.children="append">
                 <path>
                   <groupId>org.openjdk.jcstress</groupId>

@@ -1,7 +1,7 @@
 # Sourced by the scripts in this directory: finds a JDK 25 as ./millrace does, and builds the benchmarks.
 
 home=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
-# The launcher's build directory: this build is unchecked too, and both need the same classes.
+# Shares the launcher's build directory: both builds skip the static checks and need the same classes.
 build_directory=target/launcher
 output=$home/bench/$build_directory
 lib=$output/lib

@@ -3,9 +3,9 @@
 #   data        mixed: JSON documents, sessions with a TTL, counters, small hashes, lists, sets and sorted sets,
 #                      and one large sorted set and hash per 250 MB
 #               small: strings of 64 bytes      large: strings of 1,000 bytes; neither can be compressed
-#   part        base: new keys, whose RDB has about that size
-#               aof: that many bytes of writes to random keys, half of which the base has
-#   megabytes   the size
+#   part        base: new keys, whose RDB file is about the target size
+#               aof: the target size in writes to random keys, half of which exist in the base
+#   megabytes   the target size
 
 function number(below) { return int(rand() * below) }
 
@@ -40,7 +40,7 @@ function prepare(    i, j, letters, piece) {
   }
 }
 
-# Writes to key number n, whose type follows from n. A collection gets this many elements.
+# Writes to key number n; n determines its type. `elements` is the element count for a collection.
 function mixed(n, elements,    kind, i, arguments) {
   kind = n % 20
   if (kind < 7) {

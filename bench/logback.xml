@@ -1,4 +1,4 @@
-<!-- Benchmarks print their own figures; the log says only what is wrong. -->
+<!-- Benchmarks print their own results; only problems are logged. -->
 <configuration>
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>

@@ -76,7 +76,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- Beside Error Prone, which the parent brings: writes the harness around each benchmark. -->
+          <!-- Generates the JMH harness for each benchmark. Appended to Error Prone from the parent POM. -->
           <annotationProcessorPaths combine.children="append">
             <path>
               <groupId>org.openjdk.jmh</groupId>
@@ -115,7 +115,7 @@
 
   <profiles>
     <profile>
-      <!-- A build that skips the tests has no jar of them. -->
+      <!-- Test jars are not built when maven.test.skip is set. -->
       <id>with-tests</id>
       <activation>
         <property>

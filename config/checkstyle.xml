@@ -1,6 +1,6 @@
 <?xml version="1.0"?>
 <!DOCTYPE module PUBLIC "-//Checkstyle//DTD Checkstyle Configuration 1.3//EN" "https://checkstyle.org/dtds/configuration_1_3.dtd">
-<!-- What the formatter and Error Prone do not see. Formatting itself is google-java-format's. -->
+<!-- Rules that the formatter and Error Prone do not cover. Formatting is left to google-java-format. -->
 <module name="Checker">
   <property name="charset" value="UTF-8"/>
   <module name="FileLength">

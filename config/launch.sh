@@ -36,7 +36,7 @@ launch() {
       fi
       ;;
     *)
-      # These stream large buffers. With the default initial heap, a share of the machine's memory, garbage would fill it.
+      # These commands stream large buffers. Garbage would fill the default initial heap, which scales with the machine's memory.
       case $command in backup | restore | history | aof) heap="-Xms32m -Xmn16m" ;; *) heap= ;; esac
       # The S3 client is loaded only by a command that is given a bucket.
       # shellcheck disable=SC2086

@@ -5,7 +5,7 @@
 
 Both sides may be killed at any time. The last ID is stored in the same transaction as the changes,
 so the copy resumes exactly where it stopped. If the server cannot continue from that ID, the program
-ends with the server's error, which names where to resume.
+exits with the server's error, which says where to resume.
 """
 
 import json
@@ -31,7 +31,7 @@ while True:
     try:
         answer = server.xread({stream: last}, count=1000, block=5000)
     except redis.exceptions.ConnectionError:
-        time.sleep(0.2)  # the server is away, or starts: BusyLoadingError is one of these
+        time.sleep(0.2)  # the server is down or loading: BusyLoadingError is a ConnectionError
         continue
     for _, entries in answer:
         with database:

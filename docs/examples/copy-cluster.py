@@ -5,7 +5,7 @@
 
 Database 0 of COPY gets the keys. Each shard's changes apply to that shard's own version of a key, so
 the order in which the shards are read does not matter. While two shards have a key, one version
-waits in a database of its shard: COPY needs two more databases than there have been shards.
+is held in its shard's database: COPY needs one database per shard that has ever existed, plus two.
 Database 1 records the last ID of each shard, and whose version of each key is in database 0. It is
 written in the same transaction as the changes, so this program may be killed at any time.
 """
@@ -20,7 +20,7 @@ from redis.exceptions import RedisClusterException
 STREAM = "changes"
 CANNOT_CONTINUE = ("diverged", "does not know", "beyond the end", "AOF starts at", "no longer exists")
 
-# A shard is known by the number of its database, which is ARGV[1].
+# A shard is identified by the number of its database, which is ARGV[1].
 LUA = """
 local shard = ARGV[1]
 local function call(db, ...) redis.call('SELECT', db) return redis.call(...) end
@@ -80,7 +80,7 @@ def apply(shard, entries):
             keys = copy.execute_command("COMMAND", "GETKEYS", *words)
             before(keys, [shard], client=batch)
             batch.execute_command(words[0].decode(), *words[1:])
-            # A key that a migration brings in stays behind the source's version.
+            # For a key imported by a slot migration, the source shard's version stays visible.
             after(keys, [shard, change.get(b"migration", "")], client=batch)
     batch.select(1).hset("last", shard, entries[-1][0]).select(0).execute()
 
@@ -105,7 +105,7 @@ def follow(cluster, seconds):
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         shards = {read(master) for master in masters}
-        for gone in set(state.hkeys("last")) - shards:  # it has given away its last slot
+        for gone in set(state.hkeys("last")) - shards:  # the shard no longer owns any slots
             discard(args=[gone])
 
 

@@ -39,7 +39,7 @@
 
   <profiles>
     <profile>
-      <!-- A build that skips the tests has no jar of them. -->
+      <!-- Test jars are not built when maven.test.skip is set. -->
       <id>with-tests</id>
       <activation>
         <property>

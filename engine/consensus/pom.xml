@@ -56,7 +56,7 @@
 
   <profiles>
     <profile>
-      <!-- A build that skips the tests has no jar of them. -->
+      <!-- Test jars are not built when maven.test.skip is set. -->
       <id>with-tests</id>
       <activation>
         <property>
@@ -75,7 +75,7 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <!-- Shards are groups. -->
+          <!-- For tests in which each cluster shard is a consensus group. -->
           <groupId>dev.millrace</groupId>
           <artifactId>millrace-cluster</artifactId>
           <scope>test</scope>

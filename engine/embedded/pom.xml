@@ -30,7 +30,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Optional keeps these from the application's class path: they are bundled instead. -->
+    <!-- Marked optional to keep them off the application's class path: they are bundled instead. -->
     <dependency>
       <groupId>dev.millrace</groupId>
       <artifactId>millrace-engine</artifactId>

@@ -15,8 +15,8 @@
 
   <properties>
     <!--
-      Memory uses sun.misc.Unsafe (docs/decisions/0024-unsafe-for-single-values.md). A compiler that is told a release, or that runs
-      inside Maven, warns of that, and no warning passes.
+      Memory uses sun.misc.Unsafe (docs/decisions/0024-unsafe-for-single-values.md). javac warns about that if a release is set
+      or if it runs inside Maven's JVM, and any warning fails the build.
     -->
     <maven.compiler.release/>
     <maven.compiler.source>25</maven.compiler.source>

@@ -14,7 +14,7 @@
   <name>Millrace: the server</name>
 
   <properties>
-    <!-- Every module before it is done and every one behind it waits. In twos its tests wait for disks and each other a quarter of the time. -->
+    <!-- This module builds alone: earlier modules are done and later ones wait for it. With two test JVMs, its tests spend 25 % of the time waiting for disk I/O and each other. -->
     <millrace.test.forks>3</millrace.test.forks>
   </properties>
 
@@ -83,7 +83,7 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
     <dependency>
-      <!-- The program's log; an application that has the engine within it brings its own. -->
+      <!-- Logging backend of the standalone server; an application that embeds the engine provides its own. -->
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <optional>true</optional>
@@ -123,7 +123,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Its servers and clients, for the tests of the modules beside it. -->
+        <!-- Packages the test servers and clients for the tests of sibling modules. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

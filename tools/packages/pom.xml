@@ -15,10 +15,10 @@
   <name>Millrace: the archive, the .deb and the image</name>
 
   <properties>
-    <!-- Archives to be installed on machines, and no library for other builds. -->
+    <!-- This module builds installable packages, not a library for other Maven builds. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- Debian requires an address, and none can exist under .invalid. A distributor sets its own with -D. -->
+    <!-- Debian requires an email address; one under .invalid cannot be real. A distributor sets its own with -D. -->
     <millrace.maintainer>Unspecified maintainer &lt;unspecified@maintainer.invalid&gt;</millrace.maintainer>
     <!-- The default tier does not test the packages, so it does not build them; the profiles below do. -->
     <millrace.packages.phase>none</millrace.packages.phase>
@@ -66,7 +66,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The libraries and their licences, from which BillOfMaterials starts. -->
+        <!-- Lists the libraries and their licences as input for BillOfMaterials. -->
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
         <version>2.9.1</version>
@@ -167,7 +167,7 @@
       </build>
     </profile>
     <profile>
-      <!-- A build that skips the tests has no jar of them. -->
+      <!-- Test jars are not built when maven.test.skip is set. -->
       <id>with-tests</id>
       <activation>
         <property>

@@ -56,7 +56,7 @@ voters:
     requests: {cpu: 100m}
     limits: {memory: 384Mi}
 
-# In mode voters, HAProxy leads clients that do not speak Sentinel to the leader.
+# In mode voters, HAProxy routes clients without Sentinel support to the leader.
 proxy:
   enabled: true
   replicas: 2
@@ -75,7 +75,7 @@ service:
 backup:
   # s3://BUCKET/PREFIX enables a continuous backup. Each release needs a prefix of its own.
   url: ""
-  # The owner that the backup records; it refuses any other. The default is NAMESPACE/PREFIX, such as default/db-millrace.
+  # The owner recorded in the backup; any other owner is rejected. The default is NAMESPACE/PREFIX, such as default/db-millrace.
   deployment: ""
   keepFor: 7d
   # Further arguments of "millrace backup".
@@ -87,9 +87,9 @@ backup:
 restore:
   # Whether a release whose volumes are all empty starts with the data of backup.url.
   enabled: true
-  # Another backup to start from, as long as backup.url holds none. It must exist.
+  # Another backup to restore from if backup.url has no backup yet. It must exist.
   url: ""
-  # The moment of restore.url to start from, such as "2026-01-31T17:31:00Z". The default is its end.
+  # The point in time to restore from restore.url, such as "2026-01-31T17:31:00Z". The default is the latest.
   to: ""
 
 # How backup and restore reach the bucket.
@@ -112,13 +112,13 @@ monitoring:
   # The labels by which your Prometheus selects these two resources.
   labels: {}
 
-# required: no two nodes, and no two voters, share a machine. preferred: they may, as in a cluster for trials.
+# required: no two nodes, and no two voters, share a machine. preferred: they may, as in a test cluster.
 antiAffinity: required
 # topology.kubernetes.io/zone keeps them in different zones instead.
 antiAffinityKey: kubernetes.io/hostname
 
 clusterDomain: cluster.local
-# How long the cluster's DNS may return a pod's old address. In mode voters a new pod is not ready earlier,
+# How long the cluster's DNS may return a pod's old address. In mode voters a new pod stays unready for this long,
 # so that the others can find it before a rolling update stops the next one.
 dnsCacheSeconds: 30
 

@@ -5,13 +5,13 @@ set -e
 
 as_millrace() { su -s /bin/sh millrace -c 'exec "$0" "$@"' -- "$@"; }
 
-# own PATH [FIND_OPTION …]: gives millrace what it does not own there. Symbolic links are not followed.
+# own PATH [FIND_OPTION …]: chowns the files under PATH that millrace does not own yet. Symbolic links are not followed.
 own() {
   [ ! -e "$1" ] || find "$@" -xdev ! -user millrace -exec chown -h millrace:millrace {} + ||
     echo "docker-entrypoint.sh: cannot give $1 to the user millrace (999); the server may be unable to write it" >&2
 }
 
-# own_data ARGUMENT …: only the server's own files change their owner, because a volume may hold others.
+# own_data ARGUMENT …: chowns only the server's files, because a volume may hold unrelated ones.
 own_data() {
   as_millrace test -w . || own . -maxdepth 0
   for file in ./*.rdb ./*.aof ./*/*.aof.manifest ./nodes*.conf ./nodes*.conf.lock ./change-stream.groups* \

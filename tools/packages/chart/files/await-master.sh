@@ -1,5 +1,5 @@
 #!/bin/sh
-# await-master.sh HOST …: waits until one of these servers accepts writes. A backup exits if there is none at its start.
+# await-master.sh HOST …: waits until one of these servers accepts writes. A backup exits if it finds no master at startup.
 trap 'exit 143' TERM
 while :; do
   for host in "$@"; do

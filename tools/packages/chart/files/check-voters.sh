@@ -1,6 +1,6 @@
 #!/bin/sh
-# check-voters.sh tls|plain VOTER …: fails if a majority of the voters runs with another TLS setting or password than this
-# pod, which could then never become ready. It asks them and stores nothing, because a restart of all pods may change both.
+# check-voters.sh tls|plain VOTER …: fails if a majority of the voters runs with a different TLS setting or password than this
+# pod, which could then never become ready. It queries the voters and stores nothing, because a restart of all pods may change both.
 set -u
 trap 'exit 143' TERM
 transport=$1
@@ -9,7 +9,7 @@ shift
 plain() { timeout 3 redis-cli -p 26379 "$@" ping 2>&1; }
 tls() { plain --tls --cacert /etc/millrace-tls/ca.crt --cert /etc/millrace-tls/tls.crt --key /etc/millrace-tls/tls.key "$@"; }
 
-# conflict VOTER: prints nothing if it agrees with this pod, or does not reply.
+# conflict VOTER: prints nothing if the voter's settings match this pod's, or if it does not reply.
 conflict() {
   case $("$transport" -h "$1") in
     *WRONGPASS*) echo "The password in auth.existingSecret cannot be changed" ;;
@@ -17,7 +17,7 @@ conflict() {
     *NOAUTH*) echo "auth.enabled cannot be turned off" ;;
     *PONG*) ;;
     *)
-      # A mismatch gives an error or a timeout. The other transport does not protect the password.
+      # A mismatch gives an error or a timeout. Probe the other transport without the password, which it would expose.
       unset REDISCLI_AUTH
       if [ "$transport" = tls ]; then
         plain -h "$1" | grep -qE 'PONG|NOAUTH' && echo "TLS (tls.existingSecret) cannot be turned on"

@@ -39,6 +39,6 @@ if has_data; then
   exit 0
 fi
 [ -z "$VOTERS" ] || await_turn
-# The release's own backup is newer than the one that it began with.
+# The release's own backup is newer than the backup that it was first restored from.
 [ -z "$BACKUP_URL" ] || millrace restore "$BACKUP_URL" "$data" --if-exists "$@"
 [ -z "$RESTORE_URL" ] || has_data || millrace restore "$RESTORE_URL" "$data" ${RESTORE_TO:+--to "$RESTORE_TO"} "$@"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# start.sh server|voter FILE: runs it with the passwords on standard input, so that no argument or file has them.
+# start.sh server|voter FILE: starts the process with the passwords on stdin, to keep them out of arguments and files.
 set -eu
 trap 'exit 143' TERM
 

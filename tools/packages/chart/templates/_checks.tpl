@@ -1,4 +1,4 @@
-{{/* The mistakes that values.schema.json cannot explain. */}}
+{{/* Rejects invalid values for which values.schema.json cannot give a clear error message. */}}
 {{- define "millrace.checkValues" -}}
 {{- $nodes := include "millrace.replicas" (list . "node") | int -}}
 {{- with .Values -}}
@@ -36,7 +36,7 @@ A claim template is immutable, so the API server refuses a change even where tem
 {{ toJson $fixed }}
 {{- end }}
 
-{{/* The same as NAME=VALUE words, for start.sh. */}}
+{{/* The same values as space-separated NAME=VALUE pairs, for start.sh. */}}
 {{- define "millrace.fixedWords" -}}
 {{ range $name, $value := include "millrace.fixedForVolumes" . | fromJson }}{{ $name }}={{ $value }} {{ end }}
 {{- end }}
@@ -79,7 +79,7 @@ A claim template is immutable, so the API server refuses a change even where tem
 {{- end -}}
 {{- end }}
 
-{{/* Refuses the name of another alias, and a new name for an existing release, which would start on empty volumes. */}}
+{{/* Rejects a name that another alias uses, and a new name for an existing release, which would start on empty volumes. */}}
 {{- define "millrace.checkName" -}}
 {{- $name := include "millrace.name" . -}}
 {{- $chart := dir .Template.BasePath -}}
@@ -88,7 +88,7 @@ A claim template is immutable, so the API server refuses a change even where tem
 {{- $_ := set .Release (print "millrace/" $name) $chart -}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
 {{- $annotations := .metadata.annotations | default dict -}}
-{{- /* The chart of 0.2.0 did not record its alias, so its objects may belong to any. */ -}}
+{{- /* The chart of 0.2.0 did not record its alias, so its objects may belong to any alias. */ -}}
 {{- $isOurs := and (hasKey $annotations "millrace/fixed") (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (eq (dig "millrace/chart" $chart $annotations) $chart) -}}
 {{- if and $isOurs (not (has .metadata.name (list (print $name "-node") (print $name "-voter")))) -}}
 {{- fail (printf "nameOverride and fullnameOverride cannot change while the StatefulSet %s exists: %s would start on empty volumes. Install another release, and restore a backup into it" .metadata.name $name) -}}
@@ -96,7 +96,7 @@ A claim template is immutable, so the API server refuses a change even where tem
 {{- end -}}
 {{- end }}
 
-{{/* With voters, another Secret or key must hold the password that the pods use now. */}}
+{{/* With voters, a changed Secret or key must hold the same password that the pods use now. */}}
 {{- define "millrace.checkPassword" -}}
 {{- $auth := .Values.auth -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print (include "millrace.name" .) "-voter") -}}

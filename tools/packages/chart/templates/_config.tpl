@@ -1,4 +1,4 @@
-{{/* What nodes and voters share. Takes (list $ port). */}}
+{{/* Configuration shared by nodes and voters. Takes (list $ port). */}}
 {{- define "millrace.common.conf" -}}
 {{- $ := first . -}}
 # Below the volume's root, which may hold lost+found.

@@ -28,7 +28,7 @@
 {{- if $own -}}
 {{ quote $own }}
 {{- else if $existing -}}
-{{- /* It is immutable, so a global class applies only to a new StatefulSet. */ -}}
+{{- /* A claim template is immutable, so a global class applies only to a new StatefulSet. */ -}}
 {{ (first $existing.spec.volumeClaimTemplates).spec.storageClassName | quote }}
 {{- else -}}
 {{- with ($.Values.global).storageClass | default ($.Values.global).defaultStorageClass }}{{ eq . "-" | ternary "" . | quote }}{{ end -}}

@@ -4,7 +4,7 @@
 {{ divf (mulf (regexFind "[0-9.]+" .) (get $bytes (regexFind "[MGT]i?" .))) 1048576 | int }}
 {{- end }}
 
-{{/* maxmemory as a percentage of the limit: 60, or what leaves 192 MiB. The JVM takes about 170, so 5 % still fit. */}}
+{{/* maxmemory as a percentage of the limit: 60, or less to leave 192 MiB free. The JVM uses about 170 MiB, so the minimum of 5 % still fits. */}}
 {{- define "millrace.maxmemoryPercent" -}}
 {{- $limit := include "millrace.mebibytes" .Values.nodes.resources.limits.memory | int -}}
 {{- if lt $limit 180 }}{{ fail "nodes.resources.limits.memory must be at least 180Mi: the JVM alone takes about 170Mi" }}{{ end -}}

@@ -1,4 +1,4 @@
-{{/* The prefix of all names. It must suit a Service, and leave room for the label controller-revision-hash. */}}
+{{/* The prefix of all names. It must be a valid Service name, and leave room for the label controller-revision-hash. */}}
 {{- define "millrace.name" -}}
 {{- if .Values.fullnameOverride -}}
 {{ .Values.fullnameOverride }}
@@ -57,7 +57,7 @@ app.kubernetes.io/component: {{ . }}
 {{- end }}
 {{- end }}
 
-{{/* Name, namespace and labels. The component is empty for what belongs to the whole release. */}}
+{{/* Name, namespace and labels. The component is empty for objects that belong to the whole release. */}}
 {{- define "millrace.metadata" -}}
 {{- $ := first . -}}
 name: {{ include "millrace.name" $ }}{{ with last . }}-{{ . }}{{ end }}

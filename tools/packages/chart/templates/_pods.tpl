@@ -51,7 +51,7 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
-{{/* What all containers of our image share. Takes (list $ component). */}}
+{{/* Settings shared by all containers that run the Millrace image. Takes (list $ component). */}}
 {{- define "millrace.container" -}}
 {{- $ := first . -}}
 {{- $repository := required "image.repository is required: push the image to a registry, and name it here" $.Values.image.repository -}}

@@ -26,7 +26,7 @@ spec:
             - {{ quote $source }}
             - {{ quote .Values.backup.url }}
             - --keep-for={{ .Values.backup.keepFor }}
-            {{- /* An image that was kept at release 0.2.0 does not know the option. */}}
+            {{- /* An image pinned to release 0.2.0 does not support this option. */}}
             {{- $isOlder := and (ne .Chart.AppVersion "0.2.0") (regexMatch "^v?0\\.2\\.0" (include "millrace.tag" .)) }}
             {{- if or .Values.backup.deployment (not $isOlder) }}
             - {{ .Values.backup.deployment | default (printf "%s/%s" .Release.Namespace (include "millrace.name" .)) | print "--deployment=" | quote }}

@@ -9,7 +9,7 @@ spec:
     matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: [node, voter, backup]}]
   podMetricsEndpoints:
     - port: http
-      # The alert rules expect these job names. A pod's name outlasts its address.
+      # The alert rules expect these job names. A pod's name is more stable than its IP address.
       relabelings:
         - {targetLabel: job, replacement: millrace}
         - {targetLabel: job, replacement: millrace-backup, sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_component], regex: backup}

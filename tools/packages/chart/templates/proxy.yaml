@@ -20,7 +20,7 @@ spec:
             - |
               if [ -e /proc/net/if_inet6 ]; then export ANY_ADDRESS=::; else export ANY_ADDRESS=0.0.0.0; fi
               exec haproxy -W -db -f /etc/millrace/haproxy.cfg
-          # New connections arrive until every machine has removed this pod from the Service.
+          # New connections arrive until every Kubernetes node has removed this pod from the Service.
           lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
           {{- include "millrace.restricted" . | nindent 10 }}
           resources: {{ toJson .Values.proxy.resources }}
@@ -28,10 +28,10 @@ spec:
           ports:
             - {name: redis, containerPort: 6379}
             - {name: http, containerPort: 8404}
-          # Ready once it has found the leader, and throughout a failover.
+          # The proxy becomes ready once it has found the leader, and stays ready during a failover.
           readinessProbe:
             httpGet: {port: http, path: /readyz}
-            # Until its first checks, HAProxy takes every node for the leader.
+            # Until its first health checks, HAProxy treats every node as the leader.
             initialDelaySeconds: 3
             periodSeconds: 2
             timeoutSeconds: 2

@@ -40,7 +40,7 @@ metadata:
 spec:
   serviceName: {{ $name }}-{{ $component }}
   replicas: {{ include "millrace.replicas" $this }}
-  # After an outage no pod is ready before the others run.
+  # After an outage, no pod can become ready until the others are running.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "millrace.selector" $this | nindent 6 }}
@@ -99,7 +99,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 6
             failureThreshold: 3
-          # It passes while the data is loaded, and allows a script or a command five minutes.
+          # The probe passes while the dataset is loading, and lets a script or command run for five minutes.
           livenessProbe:
             httpGet: {port: http, path: /healthz}
             periodSeconds: 10

@@ -12,7 +12,7 @@ spec:
   selector:
     {{- if eq .Values.mode "single" }}
     {{- include "millrace.selector" (list . "node") | nindent 4 }}
-    # After "kubectl scale", further pods would be unrelated masters.
+    # Select only pod 0: pods added by "kubectl scale" would be independent masters.
     statefulset.kubernetes.io/pod-name: {{ include "millrace.name" . }}-node-0
     {{- else }}
     {{- include "millrace.selector" (list . "proxy") | nindent 4 }}

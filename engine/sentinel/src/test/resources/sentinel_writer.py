@@ -1,4 +1,4 @@
-"""Writes to the master that the Sentinels name, until its input ends; prints each key that a replica has confirmed."""
+"""Writes to the master reported by the Sentinels until stdin closes; prints each key that a replica has acknowledged."""
 import sys
 import threading
 import time

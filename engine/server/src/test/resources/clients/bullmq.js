@@ -1,4 +1,4 @@
-// Drives the server at the given port with BullMQ; any surprise is an assertion error.
+// Drives the server at the given port with BullMQ; an unexpected result fails an assertion.
 const assert = require('node:assert/strict');
 const { Queue, Worker, QueueEvents, FlowProducer } = require('bullmq');
 
@@ -9,7 +9,7 @@ async function main() {
   const events = new QueueEvents('work', { connection });
   await events.waitUntilReady();
 
-  // Jobs done in parallel, with results, priorities, a delay, and a failure that is tried again.
+  // Concurrent jobs with results, priorities, a delay, and a failure that is retried.
   const seen = [];
   let failures = 0;
   const worker = new Worker(
@@ -59,7 +59,7 @@ async function main() {
   const counts = await queue.getJobCounts('completed', 'failed', 'waiting', 'active', 'delayed');
   assert.deepEqual(counts, { completed: 206, failed: 0, waiting: 0, active: 0, delayed: 0 });
 
-  // A queue that is paused keeps its jobs, and gives them out again.
+  // A paused queue keeps its jobs and delivers them when it is resumed.
   await queue.pause();
   const later = await queue.add('later', { n: 21 });
   assert.equal(await queue.isPaused(), true);

@@ -1,4 +1,4 @@
-// Drives the server at the given port with ioredis; any surprise is an assertion error.
+// Drives the server at the given port with ioredis; an unexpected result fails an assertion.
 const assert = require('node:assert/strict');
 const Redis = require('ioredis');
 
@@ -31,7 +31,7 @@ async function main() {
   for await (const page of client.scanStream({ count: 3 })) page.forEach((key) => keys.add(key));
   assert.deepEqual([...keys].sort(), ['a', 'b', 'blob', 'js', 'js:n', 'p', 'shared', 'tx']);
 
-  // Every other type of value.
+  // The remaining data types.
   assert.equal(await client.rpush('list', 'a', 'b'), 2);
   assert.deepEqual(await client.lrange('list', 0, -1), ['a', 'b']);
   assert.equal(await client.hset('hash', { x: 1, y: 'two' }), 2);

@@ -1,4 +1,4 @@
-"""Drives the server at the given port with redis-py; any surprise is an assertion error."""
+"""Drives the server at the given port with redis-py; an unexpected result fails an assertion."""
 import sys
 import threading
 
@@ -51,7 +51,7 @@ with client.pipeline() as pipe:
         pass
 assert client.get("tx") == "changed"
 
-# Every other type of value.
+# The remaining data types.
 assert client.rpush("list", "a", "b", "c") == 3
 assert client.lrange("list", 0, -1) == ["a", "b", "c"]
 assert client.lmove("list", "other", "LEFT", "RIGHT") == "a"

@@ -36,7 +36,7 @@ local bytes = 0
 for i = 1, 50 do bytes = bytes + #redis.call('GET', 's:' .. i) end
 return bytes
 
--- @table: a reply becomes a table, and the table MessagePack
+-- @table: converts a reply to a table and encodes it as MessagePack
 local flat, fields = redis.call('HGETALL', KEYS[1]), {}
 for i = 1, #flat, 2 do fields[flat[i]] = flat[i + 1] end
 return cmsgpack.pack(fields)

@@ -1,4 +1,4 @@
-/* Ends the program when it cannot continue. */
+/* Exits on fatal errors. */
 #include "load.h"
 #include <stdarg.h>
 #include <stdio.h>

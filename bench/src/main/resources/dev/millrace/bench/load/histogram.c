@@ -1,4 +1,4 @@
-/* Counts durations in buckets that are at most 0.4 % wide, so a run of any length needs no more memory. */
+/* Counts durations in buckets that are at most 0.4 % wide, so memory use is independent of run length. */
 #include "load.h"
 
 enum { STEPS = 1 << HISTOGRAM_STEP_BITS };

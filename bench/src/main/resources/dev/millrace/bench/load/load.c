@@ -7,12 +7,12 @@
  * It connects and prints how it does I/O. Each line on standard input then starts a run:
  *
  *   closed NANOS REQUESTS   Each client sends a batch, waits for all its replies, and sends the next
- *                           one, until the first of the two limits.
+ *                           one, until the time or request limit is reached.
  *   open NANOS RATE SEED    Requests are sent at the times of a Poisson process, by the clients in
  *                           turn, whether or not earlier ones are answered. Needs "plain" and a
  *                           PIPELINE of 1.
  *
- * A run prints "REQUESTS NANOS CPU_NANOS", then p50, p99 and p99.9 of the latency, and the same of
+ * A run prints "REQUESTS NANOS CPU_NANOS", then p50, p99 and p99.9 of the latency, and the same percentiles of
  * how late an open loop sent its requests, in nanoseconds. The connections stay open between runs.
  */
 #define _GNU_SOURCE
@@ -33,7 +33,7 @@
 #include <unistd.h>
 
 enum { SILENCE_SECONDS_MAX = 60 };
-/* An open loop that is behind its schedule looks for replies after so many sends. */
+/* An open loop that is behind schedule polls for replies after this many sends. */
 enum { BURST = 16 };
 enum { EVENTS = 64, READ_BYTES = 1 << 17, CONNECTS_AHEAD_MAX = 128, FIRST_REQUEST_ARGUMENT = 8 };
 
@@ -177,7 +177,7 @@ static void epoll_poll(int64_t until) {
   }
 }
 
-/* Both use an absolute timer, which has no slack. The timeout of a wait would end up to 50 µs late. */
+/* Both backends use an absolute timer, which has no slack. A wait timeout would fire up to 50 µs late. */
 static void poll_until(int64_t until) { (io == URING ? uring_poll : epoll_poll)(until <= now ? NO_WAIT : until); }
 
 static void run_on_open_connections(void) {
@@ -207,7 +207,7 @@ static void run_on_schedule(double per_second) {
   int64_t due_at = now + next_gap(per_second);
   struct client *next = clients;
   while (due_at < deadline) {
-    /* At most one request of each client, because it has one buffer. */
+    /* At most one request per client, because each client has a single send buffer. */
     for (int i = 0; i < BURST && i < client_count && due_at <= now && due_at < deadline && has_room(next); i++) {
       begin_batch(next);
       request_at(next, next->requests - 1)->due_at = due_at;
@@ -268,7 +268,7 @@ static void create_clients(size_t batch_bytes_max) {
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
   }
-  /* The excess is for the headers and tags of TLS records. */
+  /* The extra space is for the headers and tags of TLS records. */
   out_capacity = batch_bytes_max + batch_bytes_max / 256 + 64;
   clients = allocate((size_t)client_count, sizeof *clients);
   unsigned ring_size = WINDOW;

@@ -1,4 +1,4 @@
-/* What the files of the load generator share. load.c describes the program. */
+/* Shared declarations of the load generator. load.c describes the program. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -6,18 +6,18 @@
 
 enum { LINE_BYTES = 96, KEY_DIGITS = 12, HISTOGRAM_STEP_BITS = 8, NANOS_PER_SECOND = 1000000000 };
 
-/* The most requests that a client of an open loop may have unanswered. */
+/* Maximum number of in-flight requests per client in an open loop. */
 enum { WINDOW = 64 };
 
-/* Deadlines for a poll, besides those on CLOCK_MONOTONIC. */
+/* Special poll deadlines. Any other value is a CLOCK_MONOTONIC time. */
 #define NO_WAIT 0
 #define NO_DEADLINE INT64_MAX
 
 /* A request that has been sent, kept to check its reply. */
 struct sent {
-  char reply_type; /* the first byte of the reply, or 0 if any type but an error will do */
+  char reply_type; /* the first byte of the reply, or 0 to accept any non-error reply */
   char key[KEY_DIGITS];
-  int64_t due_at; /* in an open loop: when the schedule wanted it sent */
+  int64_t due_at; /* in an open loop: the scheduled send time */
 };
 
 /* One connection. */
@@ -29,7 +29,7 @@ struct client {
   int64_t sent_at;
   int next_form;
 
-  /* A ring of the unanswered requests, which are those from number `replies` up to `requests`. */
+  /* Ring buffer of in-flight requests, numbered from `replies` up to `requests`. */
   struct sent *sent;
   unsigned sent_mask, requests, replies;
 
@@ -49,7 +49,7 @@ struct histogram {
 
 /* histogram.c */
 void histogram_add(struct histogram *histogram, int64_t nanos);
-/* Returns the duration that so many thousandths of all are below, or 0 if there are none. */
+/* Returns the duration at quantile per_mille / 1000, or 0 if the histogram is empty. */
 int64_t histogram_at(const struct histogram *histogram, int per_mille);
 
 /* failure.c */
@@ -57,10 +57,10 @@ _Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)
 void *allocate(size_t count, size_t bytes);
 
 /* resp.c */
-/* Returns the largest size of a batch. */
+/* Returns the maximum batch size in bytes. */
 size_t resp_prepare(char **requests, int count, int pipeline, int value_bytes, const char *key_file);
 void resp_encode_batch(struct client *client);
-/* Returns whether every request is now answered. Ends the program at a wrong reply. */
+/* Returns whether all replies have arrived. Exits on an incorrect reply. */
 bool resp_check_replies(struct client *client, const char *bytes, size_t length);
 
 /* uring.c */
@@ -78,7 +78,7 @@ void uring_close(void);
 
 /* tls.c */
 void tls_connect(struct client *client);
-/* Replaces the batch in client->out with its records. */
+/* Replaces the batch in client->out with its TLS records. */
 void tls_encrypt(struct client *client, size_t capacity);
 /* Decrypts the bytes for resp_check_replies, and returns its result. */
 bool tls_check_replies(struct client *client, const char *bytes, size_t length);

@@ -1,5 +1,5 @@
 /*
- * Encodes requests and checks replies. In a request, "#" at the end of a word stands for the digits
+ * Encodes requests and checks replies. In a request, "#" at the end of an argument stands for the digits
  * of the next number in the key file, and "$" for a value. A value begins with the digits of its
  * key, so the reply to a GET shows whether it is the right one.
  */
@@ -48,7 +48,7 @@ static void append_word(struct form *form, const char *word) {
   size_t bytes = is_value ? value_bytes : literal + (is_key ? KEY_DIGITS : 0);
   form->bytes += (size_t)sprintf(form->text + form->bytes, "$%zu\r\n", bytes);
   char *to = form->text + form->bytes;
-  /* Random letters, because a snapshot would compress a regular value to nothing. */
+  /* Random letters, because a snapshot would compress a repetitive value to almost nothing. */
   for (size_t i = 0; i < bytes; i++) to[i] = (char)('A' + lrand48() % ('z' - 'A'));
   memcpy(to, word, literal);
   memcpy(to + bytes, "\r\n", CRLF_BYTES);
@@ -105,7 +105,7 @@ static void draw_key(char digits[KEY_DIGITS]) {
 
 void resp_encode_batch(struct client *client) {
   char *to = client->out;
-  /* Starting over keeps the used part of the ring in the CPU's cache. */
+  /* Resetting the indexes keeps the used part of the ring in the CPU's cache. */
   if (client->replies == client->requests) client->replies = client->requests = 0;
   for (int i = 0; i < pipeline; i++) {
     struct sent *sent = request_at(client, client->requests++);
@@ -145,7 +145,7 @@ static void check_line(struct client *client) {
   end_element(client);
 }
 
-/* Returns how many bytes it took. Of a long line, only the beginning is kept. */
+/* Returns the number of bytes consumed. A long line is truncated. */
 static size_t take_line(struct client *client, const char *bytes, size_t length) {
   for (size_t i = 0; i < length; i++) {
     if (bytes[i] == '\n') {

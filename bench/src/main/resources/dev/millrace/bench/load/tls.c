@@ -1,4 +1,4 @@
-/* TLS by OpenSSL. After the handshake it works on memory, so the I/O is the same as without TLS. */
+/* TLS with OpenSSL. After the handshake it uses memory BIOs, so socket I/O is the same as without TLS. */
 #include "load.h"
 
 #ifdef WITH_TLS

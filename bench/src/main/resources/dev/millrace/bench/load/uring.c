@@ -1,6 +1,6 @@
 /*
- * I/O by io_uring: multishot receives, and one system call for all sends of a poll. This is what
- * makes the generator cheaper than the servers that it loads.
+ * The io_uring backend: multishot receives, and one system call for all sends of a poll. This is what
+ * makes the generator use less CPU than the servers under test.
  */
 #define _GNU_SOURCE
 #include "load.h"
@@ -60,7 +60,7 @@ void uring_send(struct client *client, int flags) {
   sqe->msg_flags = (uint32_t)(MSG_NOSIGNAL | MSG_WAITALL | flags);
 }
 
-/* Deadlines only grow, so a timer that is still set expires early enough. */
+/* Deadlines never decrease, so a timer that is already armed fires early enough. */
 static void queue_timer(int64_t deadline) {
   static struct __kernel_timespec at;
   if (timer_is_set) return;
@@ -120,7 +120,7 @@ static void complete(const struct io_uring_cqe *cqe) {
     return;
   }
   struct client *client = &clients[(uint32_t)cqe->user_data];
-  /* A send completes visibly only if it has failed. */
+  /* A send produces a completion only on failure (IOSQE_CQE_SKIP_SUCCESS). */
   if ((cqe->user_data & SEND_FLAG) != 0 || (cqe->res <= 0 && cqe->res != -ENOBUFS)) {
     fail("the connection was lost: %s", cqe->res >= 0 ? "closed" : strerror(-cqe->res));
   }

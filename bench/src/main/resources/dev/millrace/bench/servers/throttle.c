@@ -1,5 +1,5 @@
 /*
- * Preloaded into a server, makes its volume slow: every fsync takes longer, and writes to files
+ * An LD_PRELOAD library that simulates a slow volume: every fsync takes longer, and writes to files
  * share a limited number of bytes per second. SLOW_VOLUME names a file that holds a struct volume.
  * The server, its forks and the benchmark (ThrottledVolume.java) all use that one file.
  */
@@ -46,7 +46,7 @@ static int64_t now_nanos(void) {
   return (int64_t)now.tv_sec * NANOS_PER_SECOND + now.tv_nsec;
 }
 
-/* A signal does not shorten a wait for a disk, so it does not shorten this one. */
+/* Signals do not interrupt disk I/O, so they do not interrupt this sleep either. */
 static void sleep_until(int64_t nanos) {
   struct timespec end = {nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND};
   while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &end, NULL) == EINTR) {}
@@ -77,7 +77,7 @@ static void await_volume(size_t bytes) {
   volume->limited_bytes += (int64_t)bytes;
 }
 
-/* In chunks, so that a kill during a large write leaves its beginning, as it does on a disk. */
+/* Writes in chunks, so that a kill during a large write leaves a partial write, as on a real disk. */
 static ssize_t write_slowly(int fd, const char *data, size_t bytes, off_t position) {
   size_t done = 0;
   while (done < bytes) {
@@ -136,7 +136,7 @@ ssize_t pwrite64(int fd, const void *data, size_t bytes, off64_t position) {
 
 /*
  * glibc's streams bypass the write above, and Redis writes its RDB files through one. Its calls are
- * often of a few bytes, so they are charged in chunks: a sleep for each would be far too long.
+ * often only a few bytes, so they are throttled in chunks: sleeping on every call would take far too long.
  */
 size_t fwrite(const void *data, size_t size, size_t count, FILE *stream) {
   static _Thread_local size_t uncharged;
