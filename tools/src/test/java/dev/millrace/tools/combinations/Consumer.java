@@ -165,6 +165,7 @@ final class Consumer implements AutoCloseable {
             writes.stream()
                 .filter(write ->
                     !write.startsWith("APPEND ")
+                        && !write.startsWith("FUNCTION LOAD ")
                         && !(write.matches("DEL \\S+") && Writer.deletes(write))))
         .as("changes that no client made, and that are not marked as a migration")
         .isEmpty();
