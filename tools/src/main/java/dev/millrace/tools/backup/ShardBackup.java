@@ -28,6 +28,9 @@ final class ShardBackup {
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** How many reconnection attempts, a second apart, wait for the successor of a demoted master. */
+  private static final int SUCCESSOR_ATTEMPTS = 5;
+
   private final BackupPlan plan;
   private final MasterSource source;
   private final BackupTarget target;
@@ -36,6 +39,7 @@ final class ShardBackup {
   private final SourceAge sourceAge;
   private final SyncMode mode = new SyncMode();
   private long polledNanos;
+  private int successorAttemptsLeft;
   private long end = -1;
 
   ShardBackup(BackupPlan plan, MasterSource source, BackupTarget target, Consumer<String> report) {
@@ -114,6 +118,7 @@ final class ShardBackup {
     target.flush();
     RespConnection server = plan.connect(master);
     try (ReplicationLink link = new ReplicationLink(server, plan.compress(), mode)) {
+      refuseIfJustDemoted(server);
       Resumption resumption = Resumption.find(target, server, this::trouble);
       if (source.isUnderSentinel()) {
         // A stock Sentinel lists every replica whose address resolves.
@@ -162,6 +167,19 @@ final class ShardBackup {
           }
         }
       }
+    }
+  }
+
+  /**
+   * A demoted master receives the first writes of its successor late, so it would give them wrong
+   * times.
+   */
+  private void refuseIfJustDemoted(RespConnection server) throws IOException {
+    if (!server.info("replication").text("role").equals("slave")) {
+      successorAttemptsLeft = SUCCESSOR_ATTEMPTS;
+    } else if (successorAttemptsLeft > 0) {
+      successorAttemptsLeft--;
+      throw new IOException("it is no longer the master");
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -41,7 +42,7 @@ final class Topology {
   private final Destination destination;
   private final ClusterShards cluster;
   private final boolean allShards;
-  private final Set<Address> contacts = new LinkedHashSet<>();
+  private final SequencedSet<Address> contacts = new LinkedHashSet<>();
   private String masterName;
   private String replicationId = "";
   private boolean hasBeenMaster;
@@ -156,10 +157,7 @@ final class Topology {
     }
   }
 
-  /**
-   * Follows a plain server. If it becomes unreachable, switches to a replica that was promoted,
-   * even if the old master was demoted first.
-   */
+  /** When a master is unreachable or demoted, its promoted replica takes its place. */
   private Address askServer(Address contact, RespConnection server) throws IOException {
     InfoText info = server.info("replication");
     boolean isMaster = info.text("role").equals("master");
@@ -175,7 +173,7 @@ final class Topology {
     contacts.add(contact);
     hasBeenMaster |= isMaster;
     if (hasBeenMaster && !isMaster && info.number("master_port") > 0) {
-      contacts.add(contact.peer(info.text("master_host") + ":" + info.number("master_port")));
+      contacts.addFirst(contact.peer(info.text("master_host") + ":" + info.number("master_port")));
     }
     for (int i = 0; isMaster && !info.text("slave" + i).isEmpty(); i++) {
       String replica = info.text("slave" + i).replaceAll("ip=([^,]+),port=(\\d+),.*", "$1:$2");
