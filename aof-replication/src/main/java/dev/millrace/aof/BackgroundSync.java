@@ -37,12 +37,12 @@ final class BackgroundSync {
     this.cycle = syncer::complete;
   }
 
-  /** The next cycle also deletes the segments that need not be kept. */
+  /** Makes the next sync cycle also delete the segments that retention no longer needs. */
   void wantRetirement() {
     retirementWanted.set(true);
   }
 
-  /** Makes sure that a cycle begins after this call, and returns at once. */
+  /** Schedules a sync cycle that begins after this call, without waiting for the cycle. */
   void start() {
     if (scheduled.compareAndSet(false, true)) {
       thread.execute(task);
@@ -71,7 +71,7 @@ final class BackgroundSync {
     }
   }
 
-  /** Returns when everything that was requested is done. */
+  /** Runs a sync cycle on the calling thread, so that all pending requests are done on return. */
   void complete() throws IOException {
     runCycle();
     requireSound();

@@ -17,8 +17,9 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The index file next to a segment or base of a backup. Backups use indexes instead of a ledger: an
- * index is append-only, so every prefix is valid and a running backup can be copied.
+ * The index file stored next to each segment or base snapshot in a backup. Backups use indexes
+ * instead of the AOF's metadata ledger. An index is append-only, so every prefix is valid and a
+ * running backup can be copied. Each record has this layout:
  *
  * <pre>
  *   type (4)  a (8)  b (8)  c (8)  d (4)  CRC-32C of these 32 bytes (4)
@@ -28,10 +29,11 @@ import java.util.zip.CRC32C;
  *   3 checksum  a: from, b: to, d: CRC-32C
  * </pre>
  *
- * @param branch identifies the history that the file belongs to; later histories have higher values
- * @param ownFrom the offset before which the branch is identical to an earlier branch
+ * @param branch identifies the backup history that the file belongs to; newer histories have higher
+ *     values
+ * @param ownFrom the offset at which this history diverges from an earlier one
  * @param ids the replication IDs, keyed by the offset at which each took effect
- * @param validBytes the length of the index without a torn last record
+ * @param validBytes the length of the index, excluding a torn last record
  */
 public record BackupIndex(
     long branch,
@@ -41,7 +43,7 @@ public record BackupIndex(
     List<TimeMark> marks,
     boolean sealed,
     long validBytes) {
-  /** Appended to the name of the indexed file. */
+  /** The suffix that turns a segment or base file name into the name of its index. */
   public static final String SUFFIX = ".index";
 
   private static final int RECORD_BYTES = 36;
@@ -52,7 +54,7 @@ public record BackupIndex(
   private static final int TIME = 4;
   private static final int SEALED = 5;
 
-  /** The first record of every index. */
+  /** Encodes the header, which is the first record of every index. */
   public static byte[] header(long branch, long ownFrom) {
     return finish(begin(HEADER, branch).putLong(ownFrom));
   }
@@ -73,7 +75,7 @@ public record BackupIndex(
     return finish(begin(TIME, mark.offset()).putLong(mark.millis()).putLong(0).putInt(origin));
   }
 
-  /** The last record of a finished segment's index. */
+  /** Encodes the final index record, which marks the segment as complete. */
   public static byte[] seal() {
     return finish(begin(SEALED, 0));
   }
@@ -114,7 +116,7 @@ public record BackupIndex(
     }
   }
 
-  /** Reads an index from memory; the name is for messages. */
+  /** Parses an index from memory. The name is used only in error messages. */
   public static BackupIndex parse(String name, byte[] content) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(content);
     NavigableMap<Long, ReplicationId> ids = new TreeMap<>();

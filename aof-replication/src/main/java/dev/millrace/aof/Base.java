@@ -4,15 +4,15 @@ import dev.millrace.aof.files.FileStamp;
 import dev.millrace.aof.format.BaseName;
 import org.jspecify.annotations.Nullable;
 
-/** A base of an open AOF, with its file checksum. Thread-safe. */
+/** A base snapshot (RDB file) of an open AOF, with the file's checksum. Thread-safe. */
 final class Base extends CheckedFile {
   private final BaseInfo info;
   private volatile Content content;
 
   /**
-   * A base whose file exists.
+   * Describes an existing base file.
    *
-   * @param crc32c null if the ledger does not have it
+   * @param crc32c the file's checksum, or null if none was recorded
    */
   Base(BaseInfo info, @Nullable Integer crc32c) {
     this.info = info;
@@ -24,7 +24,8 @@ final class Base extends CheckedFile {
       BaseInfo info, @Nullable Integer crc32c, @Nullable FileStamp stamp, long nowMillis) {
     Base base = new Base(info, crc32c);
     base.stamp(stamp);
-    // Without a checksum, leave it unverified so that one is computed soon after loading.
+    // A base without a checksum stays unverified, so that its checksum is computed soon after
+    // loading.
     if (crc32c != null) {
       base.verified(nowMillis);
     }

@@ -16,9 +16,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base being written to a temporary file, which is harmless if a crash leaves it behind. Write
- * the dataset through the channel, then call {@link #adopt}; closing without adopting deletes the
- * file. Pins the AOF from its offset on (L4). Owned by: the snapshot thread.
+ * A base snapshot that is being written to a temporary file. A file left behind by a crash is
+ * harmless. Write the dataset through the channel, then call {@link #adopt}; closing without
+ * adopting deletes the file. While open, the draft keeps retention from deleting the AOF after the
+ * snapshot's offset (law L4). Owned by: the snapshot thread.
  */
 public final class BaseDraft implements WritableByteChannel {
   /** Disk space reserved for the manifest and ledger, in addition to the base. */
@@ -42,8 +43,8 @@ public final class BaseDraft implements WritableByteChannel {
   private volatile @Nullable FileStamp stamp;
 
   /**
-   * Takes ownership of the pin, even on failure. Two drafts can be open at the same offset, so each
-   * kind has its own {@code prefix}.
+   * Creates the temporary file. Takes ownership of {@code pin}, even on failure. Each kind of draft
+   * has its own file name {@code prefix}, because two drafts can be open at the same offset.
    */
   BaseDraft(SegmentedLog log, String prefix, long offset, Pin pin, long expectedBytes)
       throws IOException {
@@ -90,17 +91,20 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * Whether free space is too low to finish this base and its manifest entry while the AOF keeps
-   * growing. The base has priority, because adopting it allows all earlier segments to be deleted;
-   * without it a full volume would stay full.
+   * Whether AOF appends must pause to leave enough disk space for this base and its manifest entry.
+   * The base has priority, because a finished base allows all earlier segments to be deleted.
+   * Otherwise a full volume would stay full.
    *
-   * @param written the AOF's written offset; bytes before the base must be written regardless
+   * @param written the AOF's written offset; appends before the base's offset never pause
    */
   boolean isShortOfRoom(long written) throws IOException {
     return !over && written >= offset && log.store().usableBytes() < missingBytes();
   }
 
-  /** Free space still needed to finish this base. Readers' pins may be revoked to provide it. */
+  /**
+   * Returns the disk space still needed to finish this base. To free that space, retention may
+   * delete segments that readers still need.
+   */
   long reservedBytes() {
     return over || file == null || position >= expectedBytes ? 0 : missingBytes();
   }
@@ -144,15 +148,15 @@ public final class BaseDraft implements WritableByteChannel {
       throws IOException {
     if ((position + bytes) / CHECK_EVERY_BYTES > position / CHECK_EVERY_BYTES
         && store.usableBytes() < bytes + 2 * CHECK_EVERY_BYTES) {
-      // Leave some space for the journal, or client writes would be refused.
+      // Leave some space for AOF appends, or client writes would be refused.
       throw new DiskFullException(
           "not enough disk space for " + name, new IOException("No space left on device"));
     }
   }
 
   /**
-   * Installs the draft as the base that a restart loads. Waits until the journal has started the
-   * segment at its offset.
+   * Installs the draft as the base that a restart loads. Waits until the journal has started a new
+   * segment at the snapshot's offset.
    */
   public void adopt() throws IOException {
     finish();
@@ -175,7 +179,10 @@ public final class BaseDraft implements WritableByteChannel {
     stamp = log.store().stamp(temporaryName);
   }
 
-  /** The finished file's stamp, taken before the rename exposes it to other programs. */
+  /**
+   * The finished file's {@link FileStamp}, read before the rename makes the file visible to other
+   * programs.
+   */
   @Nullable FileStamp stamp() {
     return stamp;
   }
@@ -193,7 +200,7 @@ public final class BaseDraft implements WritableByteChannel {
     return file != null;
   }
 
-  /** Deletes the draft unless it was adopted. Idempotent. */
+  /** Deletes the temporary file, unless {@link #adopt} has installed it. Idempotent. */
   @Override
   public void close() throws IOException {
     if (over) {

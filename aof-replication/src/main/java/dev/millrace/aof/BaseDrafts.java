@@ -6,7 +6,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins the bases of an AOF, and reserves disk space for the one that is being written.
+ * Creates each {@link BaseDraft} of an AOF, and reserves disk space for the base snapshot that is
+ * being written.
  *
  * <p>Threads: any except the executor.
  */
@@ -21,25 +22,29 @@ public final class BaseDrafts {
   }
 
   /**
-   * Begins a base at {@code offset}, where a segment starts, or will once the journal handles the
-   * BASE_CUT event. The AOF is pinned there until the draft is adopted or closed.
+   * Starts writing a base snapshot at {@code offset}. A segment must start at that offset, at the
+   * latest when the journal handles the BASE_CUT event. Retention keeps the AOF from that offset
+   * until the draft is adopted or closed.
    *
-   * @param expectedBytes the space that retention leaves free for it on a nearly full volume
+   * @param expectedBytes the space that retention leaves free for the base on a nearly full volume
    */
   public BaseDraft newBase(long offset, long expectedBytes) throws IOException {
     Pin pin = Check.present(log.pin(offset), "the log at its base");
     return withSpace(new BaseDraft(log, "", offset, pin, expectedBytes));
   }
 
-  /** Begins a base of the current dataset for {@link SegmentedLog#restart}. */
+  /**
+   * Starts writing a snapshot of the local dataset, which will replace the AOF in {@link
+   * SegmentedLog#restart}.
+   */
   public BaseDraft newRenewalBase(long offset, long expectedBytes) throws IOException {
     return withSpace(
         new BaseDraft(log, BaseDraft.RENEWAL, offset, segments.emptyPin(), expectedBytes));
   }
 
   /**
-   * Begins the base that a replica receives in a full sync, at the offset that the master
-   * announced. The AOF is unchanged until {@link SegmentedLog#restart}.
+   * Starts writing the base snapshot that a replica receives in a full sync. The offset is the one
+   * that the master announced. The AOF is unchanged until {@link SegmentedLog#restart}.
    */
   public BaseDraft newRestartBase(long offset) throws IOException {
     return new BaseDraft(log, "sync-", offset, segments.emptyPin(), 0);

@@ -46,7 +46,7 @@ abstract sealed class CheckedFile permits Segment, Base {
   /** Records a previously unknown checksum that was computed from the file. */
   abstract void learn(int crc32c);
 
-  /** The last observed stamp of the complete file; null before the first check. */
+  /** The last observed {@link FileStamp} of the complete file; null before the first check. */
   final @Nullable FileStamp stamp() {
     return stamp;
   }
@@ -55,7 +55,7 @@ abstract sealed class CheckedFile permits Segment, Base {
     stamp = seen;
   }
 
-  /** When its content last matched its checksum, or {@link #NEVER}. */
+  /** The time at which the file last matched its checksum, or {@link #NEVER}. */
   final long verifiedMillis() {
     return verifiedMillis;
   }

@@ -14,11 +14,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles compressed segments at startup: keeps those before the base, decompresses those needed to
- * load the dataset, and deletes the rest.
+ * Handles compressed segments at startup: keeps those before the base snapshot, decompresses those
+ * needed to load the dataset, and deletes the rest.
  *
- * <p>A release without compression support leaves these files in place even when it replaces the
- * AOF with another history, so a file is accepted only if the ledger has its checksum (L5).
+ * <p>A compressed file is accepted only if the ledger has its checksum (law L5). The file could
+ * otherwise be from another replication history: releases without compression support leave these
+ * files behind when they replace the AOF.
  *
  * <p>Owned by: the thread that starts the server.
  */
@@ -32,7 +33,7 @@ final class CompressedAtStart {
     this.report = report;
   }
 
-  /** The segments before the base that stay compressed. */
+  /** Returns the segments that stay compressed, all of which are older than the base snapshot. */
   Map<SegmentName, CompressedIndex> older() {
     return older;
   }
@@ -63,7 +64,10 @@ final class CompressedAtStart {
     }
   }
 
-  /** Whether only the compressed file is whole, as after an interrupted {@code zstd -d}. */
+  /**
+   * Whether the uncompressed file is a partial copy of the compressed one, as after an interrupted
+   * {@code zstd -d}.
+   */
   private boolean isIncompleteCopy(SegmentName name, LedgerRecord.@Nullable Sealed seal)
       throws IOException {
     try (SegmentFile plain = store.openToRead(name.fileName())) {
@@ -103,7 +107,7 @@ final class CompressedAtStart {
     }
   }
 
-  /** Deletes compressed segments that precede a gap, which retention would never reach. */
+  /** Deletes the compressed segments before a gap in the AOF. Retention would never delete them. */
   void removeBefore(long offset) throws IOException {
     for (SegmentName name : older.keySet().stream().sorted().toList()) {
       if (name.startOffset() < offset) {

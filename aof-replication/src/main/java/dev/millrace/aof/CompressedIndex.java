@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The end of a compressed segment: its {@link SeekTable}, and its metadata frame of big-endian
- * CRC32Cs. Immutable.
+ * The trailer of a compressed segment: a {@link SeekTable} and a metadata frame. Immutable. The
+ * metadata frame holds these big-endian CRC32C checksums:
  *
  * <pre>
  *   of the plain segment, as in the ledger | of stored frame 0 | of stored frame 1 | …

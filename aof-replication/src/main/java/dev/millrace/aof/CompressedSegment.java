@@ -15,8 +15,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open compressed segment, which reads like the plain file and cannot be changed. A read throws
- * {@link CorruptFrameException} rather than return a byte of a corrupt frame.
+ * A read-only view of a compressed segment that returns the uncompressed bytes. Reading a corrupt
+ * frame throws {@link CorruptFrameException} and returns no data.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -48,13 +48,18 @@ final class CompressedSegment implements SegmentFile {
     return index;
   }
 
-  /** Decodes the frame containing {@code position}; returns the bytes from there to its end. */
+  /**
+   * Decodes the frame that contains {@code position}. Returns the number of bytes left in the frame
+   * from that position.
+   */
   long decodeFrameAt(long position) throws IOException {
     read(ByteBuffer.allocate(0), position);
     return table.plainOffset(table.frameAt(position) + 1) - position;
   }
 
-  /** See {@link SegmentSource#nextFrames}; both positions count plain bytes in this segment. */
+  /**
+   * Implements {@link SegmentSource#nextFrames}. Both positions refer to the uncompressed segment.
+   */
   @Nullable StoredFrames framesAt(long position, long endPosition, long storedBytesMax)
       throws IOException {
     int first = table.frameAt(position);
@@ -75,7 +80,8 @@ final class CompressedSegment implements SegmentFile {
   }
 
   /**
-   * Verifies a frame before sending; a replica would reject and re-request a corrupt one forever.
+   * Verifies a frame before it is sent. A replica would reject a corrupt frame and request it again
+   * forever.
    */
   private void verifyStored(int frame) throws IOException {
     ByteBuffer bytes = storedFrame;
@@ -113,7 +119,7 @@ final class CompressedSegment implements SegmentFile {
     return map(arena, 0, bytes);
   }
 
-  /** Decodes the bytes into the arena. */
+  /** Decompresses the requested range into memory allocated from the arena. */
   @Override
   public MemorySegment map(Arena arena, long position, long bytes) throws IOException {
     MemorySegment plain = arena.allocate(bytes);

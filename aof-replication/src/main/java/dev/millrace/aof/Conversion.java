@@ -17,7 +17,8 @@ import java.util.function.LongPredicate;
 import java.util.zip.CRC32C;
 
 /**
- * Replaces one plain segment with a compressed one.
+ * Replaces one uncompressed (plain) segment with a compressed one. The steps, and what a crash
+ * leaves:
  *
  * <pre>
  * 1. write a temporary file, fsync it        crash: a leftover temporary file, removed at start
@@ -28,8 +29,8 @@ import java.util.zip.CRC32C;
  * 5. delete the plain file                   crash: both files, or the compressed one
  * </pre>
  *
- * <p>It pins nothing, so retention, a rollback or a full sync never waits for it. Instead it is
- * cancelled, and it changes names only under the lock of the AOF.
+ * <p>Retention, a rollback or a full sync never waits for a conversion, but cancels it. Files are
+ * created, renamed and deleted only under the AOF's lock.
  *
  * <p>Owned by: the thread that compresses.
  */
@@ -62,9 +63,10 @@ final class Conversion {
     this.pace = pace;
   }
 
-  /** Returns false if it was cancelled. */
+  /** Compresses the segment if that saves enough space. Returns false if the work was cancelled. */
   boolean run() throws IOException {
-    // Keep the file open so that the slow freeing of its blocks happens outside the lock.
+    // Keep the file open until the end. Freeing a deleted file's disk blocks is slow, and then
+    // happens on close, outside the AOF's lock.
     try (SegmentFile plain = segment.open(store)) {
       if (isWorthIt(sample(plain)) && compress(plain)) {
         install();
@@ -90,7 +92,10 @@ final class Conversion {
     return compressedBytes * 100 < plainBytes * STORED_PERCENT_MAX;
   }
 
-  /** Estimates the compressed size from a few frames. Must be cheap: it is repeated on restart. */
+  /**
+   * Estimates the compressed size from a few frames. Must be cheap, because every restart repeats
+   * the estimate.
+   */
   private long sample(SegmentFile plain) throws IOException {
     long step = Math.max(SeekTable.FRAME_BYTES, Math.ceilDiv(plainBytes, SAMPLED_FRAMES));
     try (SeekableWriter writer = new SeekableWriter((_, _) -> {})) {
@@ -103,7 +108,9 @@ final class Conversion {
     }
   }
 
-  /** Steps 1 and 2; false if the result is not worth keeping. */
+  /**
+   * Writes and verifies the temporary compressed file. Returns false if it saves too little space.
+   */
   private boolean compress(SegmentFile plain) throws IOException {
     if (segment.content().crc32c() == null) {
       log.checks().verify(segment, bytes -> {});
@@ -145,7 +152,10 @@ final class Conversion {
     }
   }
 
-  /** Leaves space for writes: uses at most half of the free space not reserved for a new base. */
+  /**
+   * Cancels the compression if its output would take more than half of the free disk space, which
+   * client writes need. Space reserved for a new base snapshot does not count as free.
+   */
   private void requireSpace(long bytes) throws IOException {
     if (store.usableBytes() - log.drafts().reservedBytes() - bytes < storedBytes) {
       throw new CancelledException();
@@ -166,7 +176,9 @@ final class Conversion {
     }
   }
 
-  /** Steps 3 to 5. */
+  /**
+   * Renames the compressed file into place and deletes the uncompressed one (steps 3 to 5 above).
+   */
   private void install() throws IOException {
     Segment compressed = segment.compressed(storedBytes);
     change(() -> {

@@ -1,11 +1,14 @@
 package dev.millrace.aof;
 
-/** Notified when stream bytes become durable. The reply gate is one such listener. */
+/**
+ * Is notified when replication stream bytes have been fsynced, for example to release client
+ * replies.
+ */
 @FunctionalInterface
 public interface DurableListener {
   /**
-   * Everything before {@code offset} is durable. Called on the journal thread after each successful
-   * fsync, with rising offsets; must return quickly and must not throw.
+   * Reports that everything before {@code offset} is durable. Called on the journal or sync thread
+   * after each successful fsync, with rising offsets. Must return quickly and must not throw.
    */
   void durable(long offset);
 }

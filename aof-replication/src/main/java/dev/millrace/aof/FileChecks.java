@@ -19,14 +19,16 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the segments and bases that were deleted, changed or corrupted under a running server.
+ * Detects segments and base snapshots that were deleted, changed or corrupted while the server is
+ * running.
  *
- * <p>L8: a file is verified before it is first sent, and again whenever its {@link FileStamp} has
- * changed. A bad file is reported once and never served again. If a restart needs it, the server
- * repairs the AOF with a new base; retention then deletes the file and all before it.
+ * <p>Law L8: a file is verified before it is first sent, and again whenever its {@link FileStamp}
+ * has changed. A bad file is reported once and never served again. If a restart would need the bad
+ * file, the server repairs the AOF by writing a new base. Retention then deletes the bad file and
+ * all older files.
  *
- * <p>Threads: {@link #badFiles} and {@link #repairOffset} never block. Everything else does I/O,
- * and is for any thread but the executor.
+ * <p>Threads: {@link #badFiles} and {@link #repairOffset} never block. Methods that do I/O may be
+ * called by any thread except the executor.
  */
 public final class FileChecks {
   /** Returned by {@link #repairOffset} when all files needed for a restart are intact. */
@@ -61,12 +63,17 @@ public final class FileChecks {
     return doubts.size();
   }
 
-  /** Reloads the doubt markers, which flag commands that a power cut may have corrupted. */
+  /**
+   * Reloads the marker files that flag commands possibly corrupted by a power cut ({@link Doubts}).
+   */
   void readDoubts() throws IOException {
     doubts = Doubts.in(store);
   }
 
-  /** The least offset at which a new base makes the AOF loadable again, or {@link #NO_REPAIR}. */
+  /**
+   * Returns the lowest offset at which a new base snapshot would make the AOF loadable again, or
+   * {@link #NO_REPAIR}.
+   */
   public long repairOffset() {
     List<Base> all = bases.files();
     long from = all.isEmpty() ? 0 : all.getFirst().start();
@@ -94,11 +101,15 @@ public final class FileChecks {
     return null;
   }
 
-  /** Opens a base whose checksum was announced, unless a rewrite has replaced it since. */
+  /**
+   * Opens a base snapshot whose checksum was already sent to a replica. Throws if an AOF rewrite
+   * has replaced the file in the meantime.
+   */
   public SegmentFile openAnnounced(BaseInfo base, int crc32c) throws IOException {
     requireIntact(base);
     List<SegmentFile> opened = new ArrayList<>(1);
-    // Under the lock, because a rewrite renames its file before it changes the list of bases.
+    // Take the lock, because an AOF rewrite replaces the base file before it updates the list of
+    // bases.
     log.whileUnchanged(() -> {
       if (Objects.equals(checksumOf(base), crc32c)) {
         opened.add(store.openToRead(new BaseName(base.offset()).fileName()));
@@ -135,9 +146,9 @@ public final class FileChecks {
   }
 
   /**
-   * Checks the base and segments that a restart needs. Files with unchanged stamps are not read,
-   * except for recent unverified segments: a stamp does not reveal changes made while the segment
-   * was open.
+   * Checks the base and segments that a restart needs. A file with an unchanged {@link FileStamp}
+   * is normally not read. Recent unverified segments are read anyway, because a stamp does not
+   * reveal changes made while the segment was open.
    */
   public void checkSegmentsForRestart() throws IOException {
     checkStampsForRestart();
@@ -160,14 +171,17 @@ public final class FileChecks {
     checkFrom(all.isEmpty() ? 0 : all.getFirst().start());
   }
 
-  /** The bases, newest first, and then the segments, newest first. */
+  /** Returns all base files followed by all segments, each group newest first. */
   List<CheckedFile> files() {
     List<CheckedFile> all = new ArrayList<>(bases.files());
     all.addAll(Arrays.asList(segments.all()).reversed());
     return all;
   }
 
-  /** Compares a file's length and stamp with what is known, and verifies it if it has changed. */
+  /**
+   * Compares a file's length and {@link FileStamp} with the recorded values. Verifies the checksum
+   * if the stamp has changed.
+   */
   void check(CheckedFile file) throws IOException {
     if (file.isBad()) {
       return;
@@ -195,8 +209,8 @@ public final class FileChecks {
   }
 
   /**
-   * Throws unless the file is intact. The open segment is verified only if {@code evenIfOpen},
-   * because its stamp cannot show whether an earlier verification is still valid.
+   * Throws unless the file is intact. The open segment is verified only if {@code evenIfOpen} is
+   * set, because that file keeps changing and the result cannot be cached.
    *
    * @param pace called with the size of each chunk read; may block
    */
@@ -255,7 +269,10 @@ public final class FileChecks {
     }
   }
 
-  /** The ledger has lost the checksum; a segment must at least consist of whole commands. */
+  /**
+   * Records the computed checksum of a file whose stored checksum was lost. A segment must first
+   * prove to consist of complete commands. Returns the problem found, or null.
+   */
   private @Nullable String learnChecksum(CheckedFile file, long bytes, int crc32c)
       throws IOException {
     if (file instanceof Segment segment) {
@@ -279,7 +296,10 @@ public final class FileChecks {
     return null;
   }
 
-  /** Marks a file as bad. Takes the lock, because the server may have deleted or replaced it. */
+  /**
+   * Marks a file as missing or corrupt. Takes the AOF's lock to rule out that the server itself has
+   * deleted or replaced the file.
+   */
   void condemn(CheckedFile file, String problem) throws IOException {
     log.whileUnchanged(() -> {
       if (file.isBad() || !files().contains(file)) {
@@ -305,7 +325,10 @@ public final class FileChecks {
         : "A restart does not need it, but a rollback to before the newest base needs a full sync.";
   }
 
-  /** Recreates a missing empty segment: no data was lost, and a new base would not replace it. */
+  /**
+   * Recreates an empty open segment whose file is missing. No data was lost, and repairing the AOF
+   * with a new base would not recreate this file.
+   */
   private void recreate(Segment empty) throws IOException {
     log.whileUnchanged(() -> {
       if (empty == segments.open() && !store.exists(empty.fileName())) {

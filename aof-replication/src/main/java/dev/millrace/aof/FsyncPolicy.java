@@ -2,10 +2,10 @@ package dev.millrace.aof;
 
 /** When the AOF is fsynced: Redis's {@code appendfsync}. */
 public enum FsyncPolicy {
-  /** Once per ring batch, before that batch's replies are sent. */
+  /** Fsyncs after each batch of writes, before that batch's replies are sent. */
   ALWAYS,
-  /** About once a second. */
+  /** Fsyncs about once a second. */
   EVERYSEC,
-  /** Only when a segment is sealed; otherwise the OS decides when to flush. */
+  /** Fsyncs only when a segment is complete; otherwise the OS decides when to flush. */
   NO
 }

@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The bases of an open AOF, newest first, at most one per offset. A base is added only after its
- * file is durable and the manifest lists it.
+ * The base snapshots of an open AOF, newest first, at most one per offset. A base is added only
+ * after its file is durable and listed in the manifest.
  *
  * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #all} is thread-safe.
  */
@@ -63,7 +63,7 @@ final class HeldBases {
   }
 
   /**
-   * Installs a finished draft as the current base.
+   * Installs a finished {@link BaseDraft} as the current base. The steps, and what a crash leaves:
    *
    * <pre>
    * 1. the draft is fsynced          crash: a leftover temporary file, removed at startup
@@ -79,7 +79,8 @@ final class HeldBases {
     long offset = draft.offset();
     BaseName name = new BaseName(offset);
     if (bases.stream().anyMatch(b -> b.offset() == offset)) {
-      // The draft overwrites that file, so first invalidate its length in the ledger.
+      // The new base overwrites an old one at the same offset, so first invalidate the old file's
+      // length in the ledger.
       ledger.append(new LedgerRecord.BaseRetired(offset, clockMillis.getAsLong()));
       ledger.sync();
     }
@@ -102,7 +103,10 @@ final class HeldBases {
     replace(all);
   }
 
-  /** Deletes any missing or corrupt former base and all older ones; returns the bytes freed. */
+  /**
+   * Deletes every superseded base that is missing or corrupt, along with all older bases. Returns
+   * the bytes freed.
+   */
   long deleteBadFormer() throws IOException {
     long bytes = 0;
     while (files.stream().skip(1).anyMatch(Base::isBad)) {
@@ -124,8 +128,9 @@ final class HeldBases {
   }
 
   /**
-   * Returns the newest {@code count} offsets plus a few claimed ones. Older claims are preferred,
-   * so that a new transfer never evicts the base of an earlier transfer.
+   * Returns the offsets of the bases to keep: the newest {@code count}, plus a few that replicas
+   * have reserved for a full sync. Older reserved bases take priority, so that a new transfer never
+   * evicts the base of an earlier transfer.
    */
   static List<Long> kept(List<Long> newestFirst, int count, Set<Long> claimed) {
     return Stream.concat(
@@ -138,7 +143,10 @@ final class HeldBases {
         .toList();
   }
 
-  /** Deletes the oldest former base, one without a claim if possible; returns the bytes freed. */
+  /**
+   * Deletes the oldest superseded base, preferring bases that no replica has reserved. Returns the
+   * bytes freed.
+   */
   long deleteLeastNeeded(Set<Long> claimed) throws IOException {
     return delete(
         bases.stream()
@@ -161,8 +169,8 @@ final class HeldBases {
   }
 
   /**
-   * For an in-memory AOF: deletes the bases before the lowest pinned offset. This is safe because a
-   * replica that needs a base pins its offset before the base is written.
+   * Deletes the bases of an in-memory AOF that are older than every open pin. No replica needs
+   * those bases, because a replica pins a base's offset before the base is written.
    */
   void forgetBefore(long pinnedOffset) throws IOException {
     for (BaseInfo base : bases) {

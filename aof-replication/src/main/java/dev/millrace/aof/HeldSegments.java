@@ -22,7 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The segments of an open AOF, oldest first, and their pins (L3).
+ * The segments of an open AOF, oldest first, and each {@link Pin} that protects them from deletion
+ * (law L3).
  *
  * <p>Pinning is lock-free. {@link #retire} raises {@code firstHeld} and then checks the pins;
  * {@link #pin} adds its pin and then checks {@code firstHeld}. At least one side sees the other, so
@@ -63,7 +64,7 @@ final class HeldSegments {
     this.firstHeld = segments[0].start();
   }
 
-  /** The segments now; the caller must not change the array. */
+  /** Returns the current segments. The caller must not change the array. */
   Segment[] all() {
     return segments;
   }
@@ -74,7 +75,7 @@ final class HeldSegments {
     return all[all.length - 1];
   }
 
-  /** The segment that contains the offset; null if that is before the first. */
+  /** Returns the segment that contains the offset, or null if the offset precedes all segments. */
   @Nullable Segment find(long offset) {
     Segment[] all = segments;
     for (int i = all.length - 1; i >= 0; i--) {
@@ -85,7 +86,10 @@ final class HeldSegments {
     return null;
   }
 
-  /** The range up to {@code end} that can be served. It starts after the last bad segment. */
+  /**
+   * Returns the offset range that readers can be served from. The range starts after the last
+   * missing or corrupt segment.
+   */
   OffsetRange held(long end) {
     long start = firstHeld;
     for (Segment segment : segments) {
@@ -124,7 +128,10 @@ final class HeldSegments {
             segment, segments, bases.all(), end, roomBytes, options, clockMillis.getAsLong());
   }
 
-  /** Returns the headroom of a replica's claim. */
+  /**
+   * Returns how close retention is to deleting the position that a replica's {@link Claim}
+   * protects.
+   */
   @Nullable Headroom headroom(Claim claim, long end, LogOptions options) {
     if (store.isInMemory()) {
       return claim.isConnected() ? Retention.headroomInMemory(claim.offset(), end) : null;
@@ -135,7 +142,10 @@ final class HeldSegments {
         : Retention.headroom(claim, segment, segments, bases.all(), end, roomBytes, options);
   }
 
-  /** Keeps the segments from {@code offset} on; null if that offset is no longer held. */
+  /**
+   * Protects the segments from {@code offset} on against deletion. Returns null if that offset is
+   * already deleted.
+   */
   @Nullable Pin pin(Pin.Holder holder, long offset) {
     Pin pin = pins.add(holder, offset);
     if (offset < firstHeld) {
@@ -145,7 +155,7 @@ final class HeldSegments {
     return pin;
   }
 
-  /** A pin that keeps nothing. */
+  /** Returns a no-op {@link Pin}, which protects no segment. */
   Pin emptyPin() {
     return pins.add(Pin.Holder.SERVER, Long.MAX_VALUE);
   }
@@ -164,14 +174,17 @@ final class HeldSegments {
     claims = all;
   }
 
-  /** Appends a new open segment. Journal thread, which does not wait for the lock of the AOF. */
+  /** Appends a new open segment. Called by the journal thread, without the AOF's lock. */
   synchronized void add(Segment segment) {
     Segment[] all = Arrays.copyOf(segments, segments.length + 1);
     all[all.length - 1] = segment;
     segments = all;
   }
 
-  /** Finds a segment and registers a reader, which prevents compression until it is removed. */
+  /**
+   * Finds the segment at the offset and registers a reader. A segment with readers is not
+   * compressed.
+   */
   synchronized @Nullable Segment addReader(long offset) {
     Segment segment = find(offset);
     if (segment != null) {
@@ -206,14 +219,14 @@ final class HeldSegments {
     segments = found.toArray(Segment[]::new);
   }
 
-  /** Allows pins from the first segment on. */
+  /** Makes all segments available to {@link #pin} again, after {@link #replace}. */
   void holdAll() {
     firstHeld = segments[0].start();
   }
 
   /**
-   * Deletes the oldest segments, and the bases that depend on them, as long as {@link Retention}
-   * requires it and no pin prevents it.
+   * Deletes the oldest segments until the {@link Retention} limits are met or a {@link Pin}
+   * prevents further deletion. Also deletes the bases that depend on those segments.
    *
    * @param written the AOF's end offset; the journal may advance it concurrently
    * @param options the retention limits; CONFIG SET may change them concurrently
@@ -222,8 +235,8 @@ final class HeldSegments {
    */
   boolean retire(LongSupplier written, Supplier<LogOptions> options, long reservedBytes)
       throws IOException {
-    // Read once, because some file systems report freed space with a delay. Capped so that adding
-    // the freed bytes cannot overflow.
+    // Read the free space only once, because some file systems report freed space with a delay. Cap
+    // the value so that adding the freed bytes cannot overflow.
     long freeAtFirst = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
     long free = freeAtFirst + bases.deleteBadFormer();
     if (store.isInMemory()) {
@@ -242,8 +255,8 @@ final class HeldSegments {
       if (reason == null) {
         break;
       }
-      // A former base is only needed for a rollback or a resumed full sync, so delete it in
-      // preference to a segment that a reader needs.
+      // Delete a superseded base before any segment that a reader needs. Such a base is only useful
+      // for a rollback or a resumed full sync.
       if (!store.isInMemory()
           && (Retention.isBaseFirst(reason, end, bases.all(), now, limits)
               || (end > neededFrom && bases.all().size() > 1))) {
@@ -265,12 +278,14 @@ final class HeldSegments {
     return free > freeAtFirst;
   }
 
-  /** Deletes the bases that are neither recent nor claimed; returns the bytes that this frees. */
+  /**
+   * Deletes the old bases that no replica has reserved for a full sync. Returns the bytes freed.
+   */
   long retireBases(long written, LogOptions options) throws IOException {
     return bases.keepNewest(options.basesKept(), claimedBases(written, options));
   }
 
-  /** The offsets of the bases that exist, and have a claim that has not lapsed. */
+  /** Returns the offsets of the existing bases that an unexpired {@link BaseClaim} reserves. */
   private Set<Long> claimedBases(long written, LogOptions options) {
     List<BaseInfo> all = bases.all();
     long sizeLimit = Retention.sizeLimit(all, options);
@@ -299,7 +314,10 @@ final class HeldSegments {
             segments, bases.all(), written, neededFrom, freeBytes, options, nowMillis);
   }
 
-  /** Stops granting pins on the oldest segment; returns false if a pin on it cannot be revoked. */
+  /**
+   * Prepares the oldest segment for deletion. Returns false if a {@link Pin} protects the segment
+   * and cannot be revoked.
+   */
   private boolean release(Segment oldest, long end, long written, RetentionLimit limit) {
     firstHeld = end;
     if (pins.leastOffset() >= end) {
@@ -316,7 +334,8 @@ final class HeldSegments {
   }
 
   /**
-   * A crash may undo the deletion, which is harmless because the manifest does not list the file.
+   * Deletes the oldest segment. A crash may bring the file back, which is harmless because the
+   * manifest does not list it.
    */
   private void delete(Segment oldest, long end, Retention.Reason reason) throws IOException {
     dropOldest();

@@ -14,19 +14,22 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
- * Writes the stream from the backlog to the segments, and schedules fsyncs. A second thread ({@link
- * BackgroundSync}) fsyncs, seals, and updates the ledger and manifest, so a slow fsync delays only
- * the durable offset. Under {@code always} the journal thread does that work itself.
+ * Writes the replication stream from the backlog to the AOF segments, and schedules fsyncs. A
+ * second thread ({@link BackgroundSync}) fsyncs and seals segments and updates the ledger and
+ * manifest, so a slow fsync delays only the durable offset. With {@code appendfsync always} the
+ * journal thread does that work itself.
  *
- * <p>Handles these ring events: ROLL and BASE_CUT (start a segment at the offset), REPLICATION_ID
- * (payload {@link ReplicationHistory}), SYNC_REQUEST (payload {@link DurableListener}, called
- * once), CONFIGURE (payload {@link LogOptions}), CONTROL (payload {@link ResyncDecision}, recorded
- * in the ledger) and STOP (payload the target journal, because a successor may receive an event
- * meant for a failed journal). Other payload types are ignored.
+ * <p>Handles these kinds of {@link StreamEvent}. ROLL and BASE_CUT start a segment at the offset.
+ * REPLICATION_ID carries a {@link ReplicationHistory}. SYNC_REQUEST carries a {@link
+ * DurableListener}, which is called once. CONFIGURE carries {@link LogOptions}. CONTROL carries a
+ * {@link ResyncDecision} or {@link ResyncEnd} to record in the ledger. STOP carries the journal to
+ * stop, because a new journal may receive an event meant for its failed predecessor. Other payload
+ * types are ignored.
  *
- * <p>A hold keeps unwritten bytes in the backlog (L3). Writing stalls, and the executor then pauses
- * writers, only while the disk is full, a base needs the remaining space, a new replication ID is
- * being fsynced (L5), or the second thread is too far behind (L7).
+ * <p>A {@link Hold} keeps unwritten bytes in the backlog (law L3). If the journal stalls, the
+ * executor pauses writing clients. The journal stalls only while the disk is full, a base snapshot
+ * needs the remaining space, a new replication ID is being fsynced (law L5), or the second thread
+ * is too far behind (law L7).
  *
  * <p>Owned by: journal thread, except for {@link #state} and {@link #giveUp}.
  */
@@ -62,7 +65,8 @@ public final class Journal implements EventHandler<StreamEvent> {
 
   /**
    * Creates a journal that appends at the AOF's end offset, which must be in the backlog. Register
-   * it with the stream ring, whose consumer thread becomes the journal thread.
+   * the journal as a consumer of the stream ring; that consumer's thread becomes the journal
+   * thread.
    *
    * @param durableListener called on any thread when the durable offset advances
    * @param nanoClock as {@link System#nanoTime}
@@ -138,7 +142,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   public long idleNanos() {
     long toFsync = log.options().fsync() == FsyncPolicy.NO ? fsyncRequestedUpTo : writer.written();
     boolean isSettled = writer.bytesSinceCheckpoint() == 0 && log.durableOffset() >= toFsync;
-    // Retention is due every second, because segments age and other programs fill the volume.
+    // Wake up at least once a second to apply retention, because segments age and other programs
+    // may fill the volume.
     return isSettled || health.isOver() ? SECOND_NANOS : UNSETTLED_IDLE_NANOS;
   }
 
@@ -205,7 +210,10 @@ public final class Journal implements EventHandler<StreamEvent> {
     }
   }
 
-  /** If the ring shuts down without a STOP, as in a crash test, leaves the files untouched. */
+  /**
+   * Fails the journal without further writes if the ring shuts down before a STOP event, as in a
+   * crash test.
+   */
   @Override
   public void onShutdown() {
     fail("the stream ring shut down before the end of the stream");
@@ -224,11 +232,15 @@ public final class Journal implements EventHandler<StreamEvent> {
     }
   }
 
-  /** Pauses while a base needs the remaining space. The bounded backlog buffers writes (L7). */
+  /**
+   * Pauses appending while a base snapshot needs the remaining disk space. Meanwhile, writes are
+   * buffered in the backlog, up to its size limit (law L7).
+   */
   private void awaitBaseShortOfRoom() throws IOException {
     BaseDraft base = log.drafts().last();
     while (base != null && !health.isGivenUp() && base.isShortOfRoom(writer.written())) {
-      // Stop if syncing failed: the base cannot be adopted until its segment is in the manifest.
+      // Throw if the sync thread has failed. The base could then never finish, because it waits for
+      // that thread to update the manifest.
       background.requireSound();
       log.retire();
       log.environment().parkNanos(BASE_RETRY_NANOS);
@@ -236,8 +248,9 @@ public final class Journal implements EventHandler<StreamEvent> {
   }
 
   /**
-   * Releases written bytes from the backlog. Under {@code always} they are held until fsynced, so
-   * that they can be rewritten if the fsync fails. Called on the journal or sync thread.
+   * Lets the backlog trim the written bytes. With {@code appendfsync always} the bytes are kept
+   * until fsynced, so that they can be rewritten if the fsync fails. Called on the journal or sync
+   * thread.
    */
   private synchronized void advanceHold() {
     long done =
@@ -306,7 +319,8 @@ public final class Journal implements EventHandler<StreamEvent> {
     if (due && fsyncRequestedUpTo < writer.written()) {
       requestFsync();
     }
-    // Checkpoint in the same cycle as the fsync, so that it can record its bytes as durable.
+    // Queue the checkpoint together with the fsync request, so that the checkpoint can record the
+    // bytes as durable.
     if (writer.bytesSinceCheckpoint() >= LogWriter.CHECKPOINT_BYTES
         || (now - lastCheckpointNanos >= SECOND_NANOS && writer.bytesSinceCheckpoint() > 0)) {
       writer.checkpoint(selectedDb);

@@ -17,7 +17,10 @@ import java.nio.file.NoSuchFileException;
 final class JournalHealth {
   private static final long FULL_RETRY_NANOS = 100_000_000L;
 
-  /** A deleted file's space is freed only after the reader whose pin was revoked closes it. */
+  /**
+   * Retries before a full disk is reported, once retention has deleted a file. The space is freed
+   * only when the file's last reader closes it.
+   */
   private static final int RETRIES_AFTER_DELETION = 5;
 
   private static final int ATTEMPTS_WITH_MISSING_FILE = 5;
@@ -72,7 +75,7 @@ final class JournalHealth {
       } catch (InterruptedIOException e) {
         // An interrupt must not stop the journal, so retry.
       } catch (NoSuchFileException e) {
-        // Another program has deleted a temporary file or the directory. The step creates it again.
+        // Another program has deleted a temporary file or the directory. The retry recreates it.
         if (++missing == ATTEMPTS_WITH_MISSING_FILE) {
           throw e;
         }

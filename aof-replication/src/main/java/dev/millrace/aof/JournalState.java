@@ -11,8 +11,8 @@ public enum JournalState {
   /** Like {@link #DISK_FULL}, but file descriptors are exhausted. */
   NO_DESCRIPTORS,
   /**
-   * A write or fsync failed. The file content past the durable offset is unknown, and a retry could
-   * mask data loss, so this state is terminal: the server needs a new AOF.
+   * A write or fsync failed. This state is terminal, and the server needs a new AOF. The file
+   * content past the durable offset is unknown, so a retry could mask data loss.
    */
   FAILED,
   /** The journal has written everything and closed its files. */

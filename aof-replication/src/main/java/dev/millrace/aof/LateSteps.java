@@ -40,7 +40,7 @@ final class LateSteps {
     }
   }
 
-  /** Whether no step is left. Any thread. */
+  /** Whether all deferred steps have run. Thread-safe. */
   boolean isFinished() {
     return left.isEmpty();
   }

@@ -17,7 +17,7 @@ import java.nio.file.Path;
  * <p>Owned by: the thread that rolls back.
  */
 public final class LogCut implements AutoCloseable {
-  /** Free space required for the new files, because a started rollback must be able to finish. */
+  /** Free space required before a rollback starts, so that it cannot run out of space midway. */
   private static final long ROOM_BESIDE_BYTES = 1 << 20;
 
   private static final String TEMPORARY = LogFiles.TEMPORARY_PREFIX + "rollback.aof";
@@ -29,7 +29,8 @@ public final class LogCut implements AutoCloseable {
   private boolean used;
 
   /**
-   * Decompresses the segments that the truncated AOF needs, then copies and fsyncs the tail.
+   * Prepares a rollback. Decompresses the segments that the truncated AOF will need, then copies
+   * and fsyncs the segment tail that will be discarded.
    *
    * @param log must have the whole stream written to its files
    * @param fork the new end of the AOF; a command or transaction boundary
@@ -53,7 +54,8 @@ public final class LogCut implements AutoCloseable {
   }
 
   private void prepare(long start) throws IOException {
-    // The manifest will list the segments from this base on, and discarded segments are renamed.
+    // Decompress everything after the newest surviving base. Each of those segments will be listed
+    // in the manifest or renamed to a file of discarded writes.
     long base =
         log.bases().stream()
             .mapToLong(BaseInfo::offset)
@@ -78,8 +80,8 @@ public final class LogCut implements AutoCloseable {
   }
 
   /**
-   * Truncates the AOF at the divergence point (L5). The journal must be stopped and no pins may be
-   * open. See {@link LogRollback} for crash safety.
+   * Truncates the AOF at the divergence point (law L5). The journal must be stopped, and no reader
+   * may be using the AOF (no open pins). See {@link LogRollback} for crash safety.
    */
   public void rollBack() throws IOException {
     log.replace(before -> {
@@ -92,7 +94,9 @@ public final class LogCut implements AutoCloseable {
     });
   }
 
-  /** The first file of discarded writes; there are more if they span several segments. */
+  /**
+   * Returns the first file that holds the discarded writes. There is one file per affected segment.
+   */
   public Path file() {
     return store.directory().resolve(step.cut().fileName());
   }
@@ -102,7 +106,7 @@ public final class LogCut implements AutoCloseable {
       throw new IOException(segment + " has grown since its end was copied");
     }
     if (isWholeSegment()) {
-      // Fsync the content before the rename marks it as discarded.
+      // Fsync the segment before it is renamed to a file of discarded writes.
       store.sync(segment.fileName());
     }
     store.rename(isWholeSegment() ? segment.fileName() : TEMPORARY, step.fileName());

@@ -49,7 +49,7 @@ record LogFiles(
     return new LogFiles(segments, compressed, bases, leftovers, replicasOnly);
   }
 
-  /** The plain and the compressed segments, each once. */
+  /** Returns the names of all segments, compressed or not, without duplicates. */
   List<SegmentName> allSegments() {
     return Stream.concat(segments.stream(), compressed.stream()).distinct().sorted().toList();
   }
@@ -58,7 +58,10 @@ record LogFiles(
     return new BaseInfo(name.offset(), store.path(name.fileName()), bytes);
   }
 
-  /** The manifest with another base, listing every segment from it on. */
+  /**
+   * Returns a copy of the manifest that lists the given base and every segment from the base's
+   * offset on.
+   */
   static Manifest manifestOf(Manifest old, BaseName base, Segment[] segments) {
     Manifest with = old.withBase(base);
     for (Segment segment : segments) {

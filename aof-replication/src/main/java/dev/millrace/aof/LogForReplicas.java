@@ -13,8 +13,8 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
 /**
- * Creates an AOF that only serves replicas and is not loaded on restart ({@code appendonly no}). It
- * becomes recoverable when the first base is adopted.
+ * Creates an AOF that only serves replicas and is not loaded on restart ({@code appendonly no}).
+ * Such an AOF becomes loadable once its first base snapshot is installed.
  */
 public final class LogForReplicas {
   private LogForReplicas() {}

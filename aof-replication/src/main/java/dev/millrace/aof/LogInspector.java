@@ -62,8 +62,8 @@ public final class LogInspector {
   }
 
   /**
-   * The write times of stream offsets, sorted by offset. The resolution is about one second, and
-   * coarser for older data.
+   * Returns the times at which stream offsets were written, sorted by offset. The resolution is
+   * about one second, and coarser for older data.
    */
   public List<OffsetTime> times() {
     return OffsetTime.of(records);
@@ -74,7 +74,7 @@ public final class LogInspector {
     return Manifest.read(store, options.name());
   }
 
-  /** The bases, oldest first, including those not in the manifest. */
+  /** Returns the base snapshots, oldest first, including those not in the manifest. */
   public List<BaseInfo> bases() throws IOException {
     List<BaseInfo> bases = new ArrayList<>();
     for (BaseName name : LogFiles.list(store).bases()) {
@@ -144,7 +144,8 @@ public final class LogInspector {
               : file.size();
       return new Extent(file.name(), name.startOffset() + file.size(), storedBytes);
     } catch (CorruptFrameException e) {
-      // Assume that it extends to the next segment, so that only reads of this segment fail.
+      // Assume that the corrupt segment ends where the next one starts, so that the other segments
+      // stay readable.
       try (SegmentFile file = store.openToRead(name.compressedFileName())) {
         long end = names.get(Math.min(index + 1, names.size() - 1)).startOffset();
         return new Extent(file.name(), end, file.size());
@@ -164,7 +165,8 @@ public final class LogInspector {
   public record Finding(String file, long offset, String problem, boolean torn) {
 
     /**
-     * Whether corruption is only suspected (a doubt marker), so that the operator can dismiss it.
+     * Whether corruption is only suspected (see {@link Doubts}). An operator can dismiss such a
+     * finding.
      */
     public boolean isDoubt() {
       return file.equals(Doubts.fileName(offset));
@@ -177,8 +179,8 @@ public final class LogInspector {
   }
 
   /**
-   * Checks everything: the manifest, that no segment is missing and none overlaps (L2), every
-   * checksum, and that segments are made of whole commands. In order of offset.
+   * Verifies the manifest and every checksum, that segments have no gaps or overlaps (law L2), and
+   * that segments consist of complete commands. Returns the findings in offset order.
    */
   public List<Finding> verify() throws IOException {
     List<Finding> findings = new ArrayList<>();
@@ -273,7 +275,7 @@ public final class LogInspector {
     }
   }
 
-  /** Offset of the first corrupt byte, at checksum granularity. Ignores torn tails. */
+  /** Returns the offset at which the first corrupt checksummed range starts. Ignores torn tails. */
   public OptionalLong firstDamage() throws IOException {
     return verify().stream()
         .filter(f -> !f.torn() && f.offset() >= 0)
@@ -292,7 +294,7 @@ public final class LogInspector {
     }
   }
 
-  /** The ledger's checksums of each segment that has any, by the segment's start offset. */
+  /** Returns the checksums recorded in the ledger, keyed by each segment's start offset. */
   public Map<Long, List<Checksum>> checksums() throws IOException {
     LedgerState state = LedgerState.of(records);
     Map<Long, List<Checksum>> all = new HashMap<>();
@@ -322,7 +324,8 @@ public final class LogInspector {
   public List<Finding> missingFiles() throws IOException {
     List<Finding> findings = new ArrayList<>();
     verifyManifest(LogFiles.list(store), findings);
-    // A running server may have created a file, and listed it, since the directory was read.
+    // Check again: a running server may have added a file to the manifest after we listed the
+    // directory.
     return findings.stream()
         .filter(f -> f.offset() >= 0 && !Files.exists(store.directory().resolve(f.file())))
         .toList();

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Access to the ledger's resync records and write times, for operators and delayed replicas. Owned
- * by: no thread; does I/O, so the executor must not call it while serving clients.
+ * Gives access to the resync records and write times in the {@link Ledger}, for operators and
+ * delayed replicas. Owned by: no thread; does I/O, so the executor must not call it while serving
+ * clients.
  */
 public final class LogNotes {
   private final Ledger ledger;
@@ -25,7 +26,9 @@ public final class LogNotes {
     this.clockMillis = clockMillis;
   }
 
-  /** Adds a resync decision; the executor sends it to the journal. */
+  /**
+   * Records a resync decision. The executor does not call this, but sends decisions to the journal.
+   */
   public void record(ResyncDecision decision) {
     ledger.append(new LedgerRecord.Resync(clockMillis.getAsLong(), decision));
   }
@@ -36,31 +39,33 @@ public final class LogNotes {
   }
 
   /**
-   * The resync decisions that the ledger held when it was opened, oldest first. Waits until it is
-   * open.
+   * Returns the resync decisions recorded before the ledger was opened, oldest first. Waits until
+   * the ledger is open.
    *
-   * @throws IOException when it cannot be read
+   * @throws IOException if the ledger cannot be read
    */
   public List<ResyncEntry> resyncs() throws IOException {
     return ResyncEntry.of(ledger.records());
   }
 
   /**
-   * Returns the write times of offsets written before the AOF was opened, sorted by offset. Offsets
-   * past the last entry were written later. Waits until the ledger is open.
+   * Returns the times at which stream offsets were written, sorted by offset. Covers only data
+   * written before the AOF was opened; higher offsets were written after the last entry's time.
+   * Waits until the ledger is open.
    *
    * @throws IOException if the ledger cannot be read
    */
   public List<OffsetTime> times() throws IOException {
-    // The records date from when the ledger was opened, so they miss any later truncation.
+    // Skip offsets that recovery has truncated, because the records were read before that
+    // truncation.
     return OffsetTime.of(ledger.records()).stream()
         .filter(time -> time.offset() <= openedAtOffset)
         .toList();
   }
 
   /**
-   * Waits until the ledger is fsynced, so that the current replication ID survives a crash. On a
-   * full disk it only warns.
+   * Waits until the ledger is fsynced, so that the current replication ID survives a crash. If the
+   * disk is full, logs a warning instead of throwing.
    */
   public void sync() throws IOException {
     ledger.syncWhereThereIsRoom();

@@ -44,7 +44,7 @@ public record LogOptions(
     }
   }
 
-  /** For an AOF with the clocks and threads of the operating system. */
+  /** Creates settings that use the operating system's clocks and threads. */
   public LogOptions(
       String name,
       long segmentBytes,
@@ -55,7 +55,7 @@ public record LogOptions(
     this(name, segmentBytes, retentionBytes, retentionMillis, fsync, basesKept, Environment.SYSTEM);
   }
 
-  /** Whether the retention size follows the size of the base. */
+  /** Whether the retention limit scales with the size of the base snapshot. */
   boolean isRetentionAuto() {
     return retentionBytes == AUTO_RETENTION;
   }

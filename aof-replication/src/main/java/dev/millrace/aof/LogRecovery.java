@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A crash can leave: temporary files; a torn tail; a sealed last segment without a successor;
  * segments or a base missing from the manifest; deleted bases or segments that reappear; a
  * half-finished AOF replacement; a ledger that lacks some or all records. Each case is repaired and
- * reported, as is an fsynced tail that the volume lost, unless {@link RecoveryTerms#loadTruncated}
- * forbids it. Anything else is corruption and aborts startup with its location and a repair
- * command. Data is never dropped silently.
+ * reported. The loss of an fsynced tail is also accepted, if {@link RecoveryTerms#loadTruncated} is
+ * set. Anything else is corruption: startup aborts and prints the location and a repair command.
+ * Data is never dropped silently.
  *
  * <p>The segments are read once, while the ledger opens on its own thread; only the checksum
  * comparison waits for the ledger. Owned by: the thread that starts the server.
@@ -88,7 +88,7 @@ final class LogRecovery {
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
       log.baseClaims().restore();
       log.checks().readDoubts();
-      // Replicas that need old segments are not known yet, so apply only the free-space limit.
+      // It is not yet known which segments replicas need, so delete only if disk space is low.
       log.claim(List.of(Claim.connectedAt(0)));
       log.retire();
       log.claim(List.of());
@@ -136,7 +136,7 @@ final class LogRecovery {
   }
 
   private boolean finishChange() throws IOException {
-    // A replacement sorts before a rollback, which it supersedes.
+    // Sorting puts restart-* before rollback-*: replacing the AOF supersedes a rollback.
     for (String name : store.list().stream().sorted().toList()) {
       LogStart.Replacement replacement = LogStart.Replacement.parse(name);
       if (replacement != null) {
@@ -244,8 +244,8 @@ final class LogRecovery {
   }
 
   /**
-   * Starts a new replication ID at the last clean stop if data follows it, because the ledger has
-   * lost that data's ID (L5). Must run before any other record is appended and hides the stop.
+   * Starts a new replication ID at the last clean shutdown if data follows that point, because the
+   * ledger has lost the data's ID (law L5). Must run before a new ledger record hides the shutdown.
    */
   private void forkAtCleanStop(long end) {
     ReplicationHistory known = state.history();
@@ -278,8 +278,8 @@ final class LogRecovery {
   }
 
   /**
-   * Deletes the provisional segments that follow a torn one, the newest first. After a crash midway
-   * the rest still follow the torn one, and are found again.
+   * Deletes the {@link ProvisionalSegments} that follow a torn segment. Deleting newest first
+   * ensures that the next recovery finds the remaining ones after a crash.
    */
   private LogFiles withoutTornSuccessors(LogFiles files, @Nullable Manifest listed)
       throws IOException {
@@ -377,9 +377,9 @@ final class LogRecovery {
    * 2. truncate the file, fsync          crash: nothing is left to truncate
    * </pre>
    *
-   * The record comes first because it invalidates the checkpoints past the new end, which would
-   * make new data there look corrupt. It is therefore needed even if the power cut has already
-   * removed the bytes.
+   * The ledger record invalidates the checkpoints past the new end. Those would make new data look
+   * corrupt, so the record is written first, and even if the power cut has already removed the
+   * bytes.
    */
   private void cut(SegmentCheck last, long end) throws IOException {
     cutBytes = last.fileEnd() - end;
@@ -411,7 +411,7 @@ final class LogRecovery {
     List<Segment> segments = new ArrayList<>();
     compressed.removeBefore(chain.start());
     for (SegmentName name : files.segments()) {
-      // Retention would never reach it.
+      // Delete segments before a gap now, because retention would never delete them.
       if (name.startOffset() < chain.start() && store.exists(name.fileName())) {
         store.delete(name.fileName());
         report.add("removed " + name + ", which is not contiguous with the AOF");
@@ -423,7 +423,7 @@ final class LogRecovery {
     List<SegmentName> unsealed = ProvisionalSegments.of(files, listed).unsealed();
     long durable = state.durable();
     for (SegmentCheck check : checks.subList(0, checks.size() - 1)) {
-      // Without a manifest, any segment may have been provisional.
+      // Without a manifest, it is unknown which segments were already fsynced.
       if ((listed == null || unsealed.contains(check.name())) && check.fileEnd() > durable) {
         late.add(() -> check.forceAnew(durable, check.fileEnd()));
       }
@@ -436,7 +436,8 @@ final class LogRecovery {
     LedgerRecord.Sealed seal = state.sealed(last.name().startOffset());
     Segment open = new Segment(last.name());
     if (seal != null && seal.end() == end && end > open.start()) {
-      // The crash came after the seal but before the next segment was created, so finish the roll.
+      // The server crashed between sealing this segment and creating the next, so create the next
+      // one now.
       open.seal(end, seal.crc32c(), seal.millis());
       markVerified(open, now);
       segments.add(open);
@@ -459,7 +460,7 @@ final class LogRecovery {
       late.add(() -> manifest.write(store, options.name()));
     }
     if (!late.isFinished()) {
-      // Recovered data counts as durable from now on, so fsync it; that needs no free space.
+      // Recovered data counts as durable from now on, so fsync it. Fsync needs no free space.
       for (SegmentCheck check : checks) {
         check.forceIfPossible();
       }
@@ -507,10 +508,11 @@ final class LogRecovery {
     if (seal != null && seal.end() == end) {
       segment.seal(end, seal.crc32c(), seal.millis());
     } else {
-      // Without a seal record, count its age from now, which errs towards longer retention.
+      // The segment's sealing time is unknown, so use the current time. At worst, the segment is
+      // retained longer.
       segment.seal(end, knownCrc, now);
       if (knownCrc != null) {
-        // Deferred so that it follows any pending fsync of the segment.
+        // Queue the ledger record behind any pending fsync of the segment.
         late.add(
             () -> ledger.append(new LedgerRecord.Sealed(name.startOffset(), end, now, knownCrc)));
       }
@@ -559,16 +561,17 @@ final class LogRecovery {
       ledger.append(new LedgerRecord.Started(end, now));
       return before;
     }
-    // L5: bytes already sent to replicas may have been lost here, and a copy of this AOF may be in
-    // use elsewhere, so switch to a new ID. Replicas at or before the recovered offset can still do
-    // a partial resync.
+    // Switch to a new replication ID (law L5). This server may have lost bytes that replicas
+    // already have, or a copy of this AOF may be in use elsewhere. Replicas at or before the
+    // recovered offset can still do a partial resync.
     ReplicationId id = ReplicationId.random(random);
 
-    // An empty AOF may still import an RDB file as its base, so earlier IDs must not stay valid.
+    // Forget earlier replication IDs if the AOF is empty, because an unrelated RDB file may still
+    // be imported.
     boolean isEmpty = lacksBase && end == 0;
     ReplicationHistory forked =
         before == null || isEmpty ? ReplicationHistory.startingWith(id) : before.fork(id, end);
-    // Append the new ID first, so that a Started record never survives without it.
+    // Append the new ID first, so that a crash cannot leave a Started record without the ID.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));
     if (!clean) {

@@ -78,7 +78,7 @@ final class LogRollback {
     }
   }
 
-  /** Runs steps 3 to 7. Safe to repeat after any interruption. */
+  /** Completes a started rollback (steps 3 to 7 above). Safe to repeat after any interruption. */
   static Manifest finish(
       LogOptions options,
       SegmentStore store,
@@ -126,7 +126,7 @@ final class LogRollback {
     return manifest;
   }
 
-  /** The ledger records that invalidate checkpoints, seals and bases past the divergence point. */
+  /** Returns the ledger records that invalidate all AOF metadata past the divergence point. */
   static List<LedgerRecord> notes(Step step, long nowMillis, ReplicationHistory history) {
     long end = step.fork().offset();
     return List.of(
@@ -152,7 +152,7 @@ final class LogRollback {
   private static void shorten(SegmentStore store, SegmentName segment, long end)
       throws IOException {
     try (SegmentFile file = store.open(segment.fileName())) {
-      // It is already shorter if compressed segments follow it.
+      // The file already ends before the new end if compressed segments follow it.
       file.truncate(Math.min(file.size(), end - segment.startOffset()));
       file.sync();
     }
@@ -208,7 +208,10 @@ final class LogRollback {
     return new RecoveredLog(manifest, true, kept, left, new CRC32C(), recovery, new LateSteps());
   }
 
-  /** Returns a truncated segment without a checksum; one is computed when it is first sent. */
+  /**
+   * Returns a truncated segment without a checksum. The checksum is computed when the segment is
+   * first sent to a replica.
+   */
   private static Segment endedAt(Segment longer, long end, long now) {
     Segment shorter = new Segment(longer.name());
     shorter.seal(end, null, now);

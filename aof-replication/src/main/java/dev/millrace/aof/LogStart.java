@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  *    fsync the directory
  * </pre>
  *
- * <p>From step 3 until step 7 the manifest lists a missing file, so a stock server refuses to
- * start. Without a manifest it would start empty.
+ * <p>From step 3 until step 7 the manifest deliberately lists a missing file, so stock Redis
+ * refuses to start. Without a manifest, Redis would start with an empty dataset.
  */
 final class LogStart {
   private static final String RESTART_PREFIX = "restart-";
@@ -149,7 +149,10 @@ final class LogStart {
         manifest, true, List.of(open), List.of(file), new CRC32C(), recovery, new LateSteps());
   }
 
-  /** Runs steps 3 to 7. Safe to repeat after any interruption. */
+  /**
+   * Completes a started AOF replacement (steps 3 to 7 above). Safe to repeat after any
+   * interruption.
+   */
   static BaseInfo finish(
       LogOptions options,
       SegmentStore store,
@@ -175,7 +178,10 @@ final class LogStart {
     }
   }
 
-  /** Cancels rollbacks and replacements left by an I/O error, which recovery would resume. */
+  /**
+   * Cancels earlier rollbacks and AOF replacements that an I/O error interrupted. Recovery would
+   * otherwise resume them.
+   */
   private static void endEarlierChanges(SegmentStore store, Replacement replacement)
       throws IOException {
     for (String name : store.list()) {
@@ -193,7 +199,7 @@ final class LogStart {
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis, history));
   }
 
-  /** Deletes manifest, segments, bases and leftovers; the ledger stays. */
+  /** Deletes the manifest, segments, bases and temporary files, but keeps the ledger. */
   static void deleteAll(SegmentStore store, String logName) throws IOException {
     store.delete(Manifest.fileName(logName));
     Doubts.forgetFrom(store, 0);

@@ -15,9 +15,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link LogWriter}'s output durable: fsyncs, seals, ledger records and the manifest. The
- * writer queues requests without waiting. {@link #complete} handles all pending requests in one
- * cycle, so a slow disk leads to larger batches.
+ * Makes a {@link LogWriter}'s output durable: fsyncs and seals segments, and updates the ledger and
+ * the manifest. The writer queues requests without waiting. {@link #complete} handles all pending
+ * requests in one sync cycle, so a slow disk leads to larger batches.
  *
  * <pre>
  * 1. fsync each finished segment, then      crash: segments missing from the manifest; recovery
@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * 5. advance the durable offset
  * </pre>
  *
- * <p>Steps 2 and 4, and the fsync of step 3, are needed only after a roll. The ledger never claims
- * more than is durable (L2), and the manifest never lists a segment after an incomplete one.
+ * <p>Steps 2 and 4, and the fsync of step 3, are needed only after a new segment was started. The
+ * ledger never records bytes as durable before they are (law L2). The manifest never lists a
+ * segment that follows an incomplete segment.
  *
  * <p>Threads: requests come from the journal thread; {@link #complete} and {@link #close} run on
  * one thread at a time. The monitor guards the requests and is never held during I/O.
@@ -49,12 +50,15 @@ final class LogSyncer {
     @Nullable BacklogReader openReader(long offset);
   }
 
-  /** The requests queued since the last cycle began. */
+  /** The requests queued since the last sync cycle began. */
   private static final class Requests {
     final List<OpenFile> ended = new ArrayList<>();
     final List<SegmentName> begun = new ArrayList<>();
 
-    /** Ledger record factories, in order; each receives the cycle's durable offset. */
+    /**
+     * Factories for the queued ledger records, in order. Each is called with the new durable
+     * offset.
+     */
     final List<LongFunction<LedgerRecord>> notes = new ArrayList<>();
 
     final List<DurableListener> waiting = new ArrayList<>();
@@ -77,8 +81,8 @@ final class LogSyncer {
   // Remaining steps of the current cycle, resumed after a disk-full error.
   private final ArrayDeque<DiskStep> steps = new ArrayDeque<>();
 
-  // An fsync has failed. The kernel may have dropped the pages, and another fsync would succeed
-  // without them.
+  // Set after a failed fsync. The kernel may have dropped the dirty pages, so a retry could succeed
+  // without writing them.
   private boolean doubtful;
 
   private volatile DurableListener listener = offset -> {};
@@ -107,12 +111,15 @@ final class LogSyncer {
     requests.waiting.add(waiting);
   }
 
-  /** Requests a ledger record. */
+  /** Queues a record to be appended to the ledger. */
   synchronized void note(LongFunction<LedgerRecord> record) {
     requests.notes.add(record);
   }
 
-  /** Queues a roll: the open segment was sealed with {@code crc}, and {@code next} follows it. */
+  /**
+   * Queues the switch to a new segment. The finished segment has checksum {@code crc}, and {@code
+   * next} becomes the open segment.
+   */
   synchronized void rolled(int crc, OpenFile next) {
     Segment ended = open.segment();
     long end = next.segment().start();
@@ -125,7 +132,7 @@ final class LogSyncer {
     unclosed.add(next);
   }
 
-  /** Switches the still empty open segment to a recreated file. */
+  /** Replaces the file handle of the open segment, whose empty file was deleted and recreated. */
   void reopened(OpenFile next) throws IOException {
     OpenFile former;
     synchronized (this) {
@@ -136,7 +143,7 @@ final class LogSyncer {
     former.file().close();
   }
 
-  /** Requests the last cycle: nothing more will be written. */
+  /** Requests the final fsync and the clean-shutdown record. Nothing more may be written. */
   synchronized void stop() {
     fsync();
     requests.stop = true;
@@ -148,16 +155,16 @@ final class LogSyncer {
     return unclosed.size() - 1;
   }
 
-  /** How many ledger records and listeners wait for the next cycle. */
+  /** How many ledger records and listeners are queued for the next {@link #complete}. */
   synchronized int waitingRequests() {
     return requests.notes.size() + requests.waiting.size();
   }
 
   /**
-   * Serves everything that has been requested so far.
+   * Performs all pending requests. After any failure other than a full disk, only {@link #close}
+   * may be called.
    *
-   * @throws DiskFullException when a step finds no space; the next call continues with that step.
-   *     After any other failure only {@link #close} may follow.
+   * @throws DiskFullException if a step runs out of disk space; the next call resumes at that step
    */
   void complete() throws IOException {
     runSteps();
@@ -183,7 +190,7 @@ final class LogSyncer {
       long endOfSegment = ended.segment().end(end);
       steps.add(() -> fsync(ended, endOfSegment));
       if (ended.equals(cycle.ended.getFirst())) {
-        // The manifest lists this one already.
+        // The first finished segment is already in the manifest, so it is durable once fsynced.
         steps.add(() -> publish(endOfSegment));
       }
     }

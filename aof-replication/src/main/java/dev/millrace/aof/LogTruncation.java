@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * 4. truncate the segment, fsync            the AOF now ends at the offset
  * </pre>
  *
- * <p>If the offset is in a compressed segment, which is possible only without a manifest, that
- * segment is decompressed first. Recovery decompresses any others that it needs.
+ * <p>Without a manifest, the offset may be in a compressed segment, which is then decompressed
+ * first. Recovery decompresses any other segments that it needs.
  */
 public final class LogTruncation {
   private LogTruncation() {}
@@ -89,7 +89,7 @@ public final class LogTruncation {
     return end;
   }
 
-  /** The ledger beside the segments in {@code store}. */
+  /** Returns a source that opens the ledger in the directory of {@code store}. */
   public static Ledger.Source ledgerOf(SegmentStore store) {
     return ChronicleLedger.in(Environment.SYSTEM, store);
   }

@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Appends to the open segment of an AOF, and starts the next segment. It never waits for an fsync
- * or the ledger: it leaves those to its {@link LogSyncer}.
+ * Appends to the open segment of an AOF, and starts new segments. The writer never waits for an
+ * fsync or a ledger update; its {@link LogSyncer} performs those.
  *
  * <p>An operation that throws {@code DiskFullException} may be repeated; after any other failure
  * the writer must not be used.
@@ -70,7 +70,10 @@ public final class LogWriter {
     return written - open.start();
   }
 
-  /** Raises the barrier that stops a stock server from loading the next writes incorrectly. */
+  /**
+   * Updates the {@link StockBarrier} before a write, so that stock Redis refuses an AOF that it
+   * would load incorrectly.
+   */
   void raiseBarrier() throws IOException {
     log.finishStart();
     if (barrierSegment != open.start() || isMisreadNew()) {
@@ -81,7 +84,10 @@ public final class LogWriter {
     }
   }
 
-  /** Whether data that a stock server would misread was reported since the barrier was raised. */
+  /**
+   * Whether the stream has gained data that stock Redis would misread since the last {@link
+   * #raiseBarrier}.
+   */
   boolean isMisreadNew() {
     return barrierMisread != log.stockBarrier().misread();
   }
@@ -98,7 +104,8 @@ public final class LogWriter {
 
   /** Writes all remaining bytes. They then survive a process crash and are visible to readers. */
   synchronized void write(ByteBuffer bytes) throws IOException {
-    // If it was deleted again, the write goes to the former file, and the AOF is repaired later.
+    // Switch to the recreated segment file. If that file was deleted too, keep the old handle; the
+    // AOF is repaired later.
     if (written == open.start() && open.isRecreated() && store.exists(open.fileName())) {
       file = store.open(open.fileName());
       syncer.reopened(new LogSyncer.OpenFile(open, file));
@@ -106,7 +113,8 @@ public final class LogWriter {
     int first = bytes.position();
     int end = bytes.limit();
     file.write(bytes, written - open.start());
-    // Update only after success, because a disk-full write is retried with the same bytes.
+    // Update the checksum only after success, because a disk-full write is retried with the same
+    // bytes.
     checkpointCrc.update(bytes.position(first));
     written += end - first;
     log.publishWritten(written);
@@ -136,8 +144,8 @@ public final class LogWriter {
   }
 
   /**
-   * Ends the open segment and continues in a new one at once. The new segment is provisional until
-   * the syncer has made the old one durable and listed the new one in the manifest.
+   * Seals the open segment and immediately continues in a new one. The new segment is provisional
+   * until the {@link LogSyncer} has fsynced the old segment and updated the manifest.
    */
   void roll(int selectedDb) throws IOException {
     if (open.start() == written) {
@@ -145,7 +153,7 @@ public final class LogWriter {
     }
     Segment next = new Segment(new SegmentName(written));
     String name = next.name().fileName();
-    // It exists if an earlier attempt found the disk full halfway.
+    // The file already exists if an earlier attempt failed midway on a full disk.
     SegmentFile nextFile = store.exists(name) ? store.open(name) : store.create(name);
     checkpoint(selectedDb);
     open.seal(written, wholeCrc, log.nowMillis());

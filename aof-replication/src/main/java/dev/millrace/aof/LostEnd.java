@@ -93,7 +93,8 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
   }
 
   /**
-   * Whether a segment ends where the next one starts, and with a newline, as every command does.
+   * Whether a segment is complete: it extends to the next segment's start, and its last byte is the
+   * newline that ends a command.
    */
   private static boolean reaches(SegmentStore store, SegmentName name, SegmentName next)
       throws IOException {

@@ -11,8 +11,8 @@ import java.util.Objects;
 /**
  * Holds the current manifest of an open AOF. All manifest updates go through this class.
  *
- * <p>The in-memory copy is updated only after the file. Startup steps deferred for lack of disk
- * space run before any update, because one of them may write an older manifest.
+ * <p>The file is updated first, then the in-memory copy. Any pending {@link LateSteps} run before
+ * an update, because one of them could otherwise overwrite the update with an older manifest.
  *
  * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #isListed} is thread-safe.
  */
@@ -39,7 +39,7 @@ final class ManifestFile {
     return barrier;
   }
 
-  /** Whether the AOF has a manifest on disk, so that a restart loads it. */
+  /** Whether the AOF has a manifest on disk, which means that a restart would load the AOF. */
   boolean isListed() {
     return listed;
   }
@@ -64,9 +64,9 @@ final class ManifestFile {
   }
 
   /**
-   * Writes a manifest with this base and the segments from its offset on, creating it if necessary.
-   * On failure the base file is deleted, unless the old manifest lists it or the new manifest is in
-   * place and only its fsync failed.
+   * Creates or replaces the manifest, listing this base and the segments from the base's offset on.
+   * On failure the base file is deleted, with two exceptions: the old manifest lists the file, or
+   * the new manifest is in place and only its fsync failed.
    */
   void setBase(BaseName base, Segment[] segments) throws IOException {
     Manifest with = LogFiles.manifestOf(manifest, base, segments);
@@ -79,7 +79,8 @@ final class ManifestFile {
       throw e;
     }
     if (!listed) {
-      // If this fails, the AOF still awaits its first base, so that another one is written.
+      // If this deletion fails, the AOF still counts as having no base, so the server writes
+      // another base.
       store.delete(LogFiles.REPLICAS_ONLY);
       listed = true;
     }

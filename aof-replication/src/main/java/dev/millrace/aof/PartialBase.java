@@ -25,14 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file with the beginning of a master's base, which outlives the connection that brought it.
- * Its name holds the base's identity and its length is the position, so no second file can disagree
- * with it. The name begins like those of temporary files, so that earlier releases delete it.
+ * A partially received base snapshot from a master, kept in a file so that the transfer can resume
+ * after a disconnect. The file name holds the base's identity and the file length is the resume
+ * position, so there is no metadata file to get out of sync. The name has the prefix of temporary
+ * files, so that earlier releases delete the file.
  *
- * <p>It is fsynced at fixed positions before anything is written beyond them. After a restart it is
- * cut back to the last of these, because a power cut may have left holes in the rest.
+ * <p>The file is fsynced at fixed positions, before anything is written beyond them. A restart
+ * truncates the file to the last such position, because a power cut may have left holes in the
+ * rest.
  *
- * <p>A file that cannot be written, read or verified deletes itself, and the next transfer begins
+ * <p>If the file cannot be written, read or verified, it is deleted, and the next transfer begins
  * at byte 0.
  *
  * <p>Owned by: one thread at a time.
@@ -47,7 +49,7 @@ public final class PartialBase implements WritableByteChannel {
   private static final int READ_BYTES = 256 << 10;
 
   private enum Lifetime {
-    /** The file has a name, by which a restart finds it. */
+    /** The file has a directory entry, so it survives a restart. */
     UNTIL_DELETED,
     UNTIL_CLOSED
   }
@@ -55,7 +57,7 @@ public final class PartialBase implements WritableByteChannel {
   private final SegmentStore store;
   private final BaseIdentity base;
   private final Lifetime lifetime;
-  // Null once it is closed, deleted or handed on.
+  // Null once the file is closed, deleted or handed over to a BaseDraft.
   private @Nullable SegmentFile file;
   private long position;
   private @Nullable IOException writeFailure;
@@ -67,12 +69,12 @@ public final class PartialBase implements WritableByteChannel {
     this.file = file;
   }
 
-  /** Begins one in the directory of an AOF. */
+  /** Creates an empty partial base in the directory of an AOF. */
   public static PartialBase createIn(SegmentedLog log, BaseIdentity base) throws IOException {
     return createIn(log.store(), base);
   }
 
-  /** Begins one in a directory, in place of any other there. */
+  /** Creates an empty partial base in a directory, and deletes any other partial base there. */
   public static PartialBase createIn(SegmentStore store, BaseIdentity base) throws IOException {
     for (BaseIdentity other : listed(store)) {
       store.delete(nameOf(other));
@@ -80,7 +82,10 @@ public final class PartialBase implements WritableByteChannel {
     return new PartialBase(store, base, Lifetime.UNTIL_DELETED, store.create(nameOf(base)));
   }
 
-  /** Begins one without a name; null unless the volume has room for twice the base. */
+  /**
+   * Creates a partial base in an unlinked file. Returns null unless the directory is writable and
+   * has room for twice the base's size.
+   */
   public static @Nullable PartialBase createNameless(Path directory, BaseIdentity base)
       throws IOException {
     SegmentStore store = FileSegmentStore.existing(directory);
@@ -90,12 +95,18 @@ public final class PartialBase implements WritableByteChannel {
         : null;
   }
 
-  /** Opens the one that an earlier process left in the directory of an AOF; null without one. */
+  /**
+   * Opens the partial base that an earlier process left in the AOF directory; null if there is
+   * none.
+   */
   public static @Nullable PartialBase findIn(SegmentedLog log) throws IOException {
     return findIn(log.store());
   }
 
-  /** The same for any directory. Of several, which a power cut can leave, the newest is kept. */
+  /**
+   * Opens the partial base left in a directory; null if there is none. If a power cut has left
+   * several, keeps only the newest.
+   */
   public static @Nullable PartialBase findIn(SegmentStore store) throws IOException {
     List<BaseIdentity> found = listed(store);
     if (found.isEmpty()) {
@@ -113,7 +124,7 @@ public final class PartialBase implements WritableByteChannel {
 
   private void cutToLastFsync() throws IOException {
     long bytes = Math.min(openFile().size(), base.bytes());
-    // The fsync at the very end may not have returned.
+    // Subtract 1: if the file ends exactly at an fsync position, that fsync may not have completed.
     position = Math.max(0, bytes - 1) / fsyncBytes() * fsyncBytes();
     openFile().truncate(position);
   }
@@ -129,7 +140,9 @@ public final class PartialBase implements WritableByteChannel {
     return PREFIX + base + SUFFIX;
   }
 
-  /** Null if the file is not a partial base. */
+  /**
+   * Parses the base's identity from a file name. Returns null if the file is not a partial base.
+   */
   public static @Nullable BaseIdentity identityOf(String name) {
     BaseIdentity base =
         name.startsWith(PREFIX) && name.endsWith(SUFFIX)
@@ -143,7 +156,7 @@ public final class PartialBase implements WritableByteChannel {
     return Math.clamp(base.bytes() / FSYNCS_PER_BASE, FSYNC_BYTES_MIN, FSYNC_BYTES_MAX);
   }
 
-  /** What it holds. */
+  /** Returns the base's identity and the number of bytes received so far. */
   public BasePart part() {
     return new BasePart(base, position);
   }
@@ -165,7 +178,9 @@ public final class PartialBase implements WritableByteChannel {
     return count;
   }
 
-  /** Why the disk did not take its bytes; null unless that is what ended it. */
+  /**
+   * Returns the write error that caused the file to be discarded, or null if no write has failed.
+   */
   public @Nullable IOException writeFailure() {
     return writeFailure;
   }
@@ -194,9 +209,10 @@ public final class PartialBase implements WritableByteChannel {
   }
 
   /**
-   * Reads the file back, and returns only if it is the whole base.
+   * Reads the file back, and throws unless its length and checksum match the complete base.
    *
-   * @param proceed called between reads; it cancels by throwing, which keeps the file
+   * @param proceed called between reads; may throw to cancel the verification, in which case the
+   *     file is kept
    */
   public void verify(DiskStep proceed) throws IOException {
     CRC32C crc = new CRC32C();
@@ -209,12 +225,14 @@ public final class PartialBase implements WritableByteChannel {
     orDiscard(() -> base.require(reader.at, crc));
   }
 
-  /** Reads it from the beginning. Closing the channel leaves the file open. */
+  /**
+   * Returns a channel that reads the file from the start. Closing the channel leaves the file open.
+   */
   public ReadableByteChannel content() {
     return new Reader();
   }
 
-  /** Hands the verified file on to the AOF that it was created in. */
+  /** Turns the verified file into a {@link BaseDraft}. The file must be in this AOF's directory. */
   public BaseDraft toRestartBase(SegmentedLog log) throws IOException {
     requireComplete();
     BaseDraft draft = new BaseDraft(log, base, openFile());
@@ -247,7 +265,7 @@ public final class PartialBase implements WritableByteChannel {
     }
   }
 
-  /** Deletes the file, unless it was closed or handed on. A failure is logged. */
+  /** Deletes the file, unless it was already closed or handed over. A failure is only logged. */
   public void discard() {
     try (SegmentFile open = file) {
       file = null;
@@ -272,7 +290,7 @@ public final class PartialBase implements WritableByteChannel {
     return file != null;
   }
 
-  /** Leaves the file for the next process. */
+  /** Closes the file without deleting it, so that the transfer can resume after a restart. */
   @Override
   public void close() throws IOException {
     try (SegmentFile _ = file) {
@@ -302,7 +320,7 @@ public final class PartialBase implements WritableByteChannel {
 
     @Override
     public void close() {
-      // The file belongs to the partial base.
+      // Nothing to close: the enclosing PartialBase owns the file.
     }
   }
 }

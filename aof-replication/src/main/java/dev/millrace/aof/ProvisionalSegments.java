@@ -12,12 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments after the last one in the manifest. The journal writes to them before their
- * predecessor is fsynced ({@link LogSyncer}). After a process crash they are a valid part of the
- * AOF. After a power cut the predecessor may be torn; they then belong to the torn tail, and none
- * of their data was durable.
+ * The newest segments, which the manifest does not list yet. The journal writes to a new segment
+ * before the previous one is fsynced ({@link LogSyncer}). After a process crash these segments are
+ * a valid part of the AOF. After a power cut the previous segment may be torn. The segments after
+ * it then count as part of the torn tail, and none of their data was durable.
  *
- * @param unsealed the last listed segment and its successors; empty if it has no successor
+ * @param unsealed the manifest's last segment and all later ones; empty if there are no later ones
  */
 record ProvisionalSegments(List<SegmentName> unsealed) {
   static ProvisionalSegments of(LogFiles files, @Nullable Manifest listed) {

@@ -20,7 +20,7 @@ public final class RateLimit {
 
   private static final long STEPS_PER_SECOND_MIN = 16;
 
-  // A late wake-up is compensated up to this much; compensating more would cause a burst.
+  // The most oversleep that later steps make up for. Making up for more would cause a burst.
   private static final long LATE_NANOS_MAX = 2_000_000;
   private static final long SECOND_NANOS = 1_000_000_000;
 
@@ -42,7 +42,7 @@ public final class RateLimit {
     this.dueNanos = new AtomicLong(environment.nanoTime());
   }
 
-  /** Returns the size of the next step, given a positive number of remaining bytes. */
+  /** Returns how many of the remaining bytes to process next. The argument must be positive. */
   public long step(long bytes) {
     long rate = bytesPerSecond.getAsLong();
     return rate == 0
@@ -50,7 +50,10 @@ public final class RateLimit {
         : Math.min(bytes, Math.clamp(rate / STEPS_PER_SECOND_MIN, 1, STEP_BYTES));
   }
 
-  /** Accounts for a step, then waits until the next is due or {@code inVain} returns true. */
+  /**
+   * Counts {@code bytes} against the limit, then sleeps until more work is allowed or {@code
+   * inVain} returns true.
+   */
   public void keep(long bytes, BooleanSupplier inVain) {
     sleep(environment, done(bytes), inVain);
   }
@@ -70,15 +73,18 @@ public final class RateLimit {
     }
   }
 
-  /** Accounts for a step and returns the nanoseconds until the next; 0 or less means no wait. */
+  /**
+   * Counts {@code bytes} against the limit and returns the nanoseconds to wait; 0 or less means no
+   * wait.
+   */
   long done(long bytes) {
     long rate = bytesPerSecond.getAsLong();
     if (rate == 0) {
       return 0;
     }
     long now = environment.nanoTime();
-    // All threads share the due time. Cap a step's cost at one second, so that raising a far too
-    // low limit takes effect quickly.
+    // All threads share dueNanos. Add at most one second per step, so that raising a very low limit
+    // takes effect quickly.
     long cost = Math.min(SECOND_NANOS, Math.round((double) bytes * SECOND_NANOS / rate));
     long due =
         dueNanos.updateAndGet(before -> Math.max(before - now, -LATE_NANOS_MAX) + now + cost);

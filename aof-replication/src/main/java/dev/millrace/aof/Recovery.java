@@ -9,17 +9,17 @@ import org.jspecify.annotations.Nullable;
  * from {@link #replayFrom} to {@link #end} ({@link SegmentReplay#of}). The selected database is not
  * preserved, so the next appended bytes must begin with a SELECT.
  *
- * @param base the newest valid base; null if the dataset starts empty
+ * @param base the newest valid base snapshot; null if the dataset starts empty
  * @param segments the contiguous segments from the base on, in order
  * @param replayFrom offset at which replay starts
  * @param end the AOF's end offset, where appending resumes
  * @param history the replication IDs to use from now on
  * @param fresh true if there was no AOF
  * @param cleanStop true if the server shut down cleanly; otherwise a new ID always starts at {@link
- *     #end}, because bytes already sent to replicas may be lost (L5)
+ *     #end}, because bytes already sent to replicas may be lost (law L5)
  * @param cutBytes length of the truncated torn tail, usually 0
- * @param lacksEnd whether once durable data is missing at the end, or may be because the ledger is
- *     lost
+ * @param lacksEnd whether fsynced data is missing at the end; also true if the ledger is lost,
+ *     because missing data cannot be detected then
  * @param report messages for the operator, one line each
  */
 public record Recovery(

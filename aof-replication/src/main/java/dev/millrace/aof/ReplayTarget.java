@@ -3,7 +3,7 @@ package dev.millrace.aof;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/** Receives the stream of a recovery, segment by segment. */
+/** Receives the commands of an AOF that is being replayed, one segment at a time. */
 @FunctionalInterface
 public interface ReplayTarget {
   /**

@@ -8,12 +8,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The retention policy: decides which segment to delete, and computes the headroom of an offset.
- * Limits apply to bytes on disk, so a compressed segment counts with its file size. Pure functions.
+ * The retention policy: decides which segment to delete, and computes how close an offset is to
+ * deletion ({@link Headroom}). Limits apply to bytes on disk, so a compressed segment counts with
+ * its file size. Pure functions.
  */
 final class Retention {
-  // By default the AOF is kept while a partial resync is cheaper than a full sync, which writes a
-  // base, sends it and loads it. The minimum carries a small dataset through a write peak.
+  // The default retention size is twice the base snapshot's size. Beyond that, a full sync (write,
+  // send and load a snapshot) is cheaper than a partial resync. The 1 GB minimum covers write peaks
+  // on small datasets.
   private static final int AUTO_BASES = 2;
   private static final long AUTO_BYTES_MIN = 1L << 30;
 
@@ -34,8 +36,8 @@ final class Retention {
   private Retention() {}
 
   /**
-   * Whether an in-memory AOF should drop the data before {@code end} despite a pin (L7). The reader
-   * is then too slow and must start over.
+   * Whether an in-memory AOF should drop the data before {@code end} although a reader still needs
+   * it (law L7). Such a reader is too slow and must start over.
    */
   static boolean isTooMuch(long end, long written) {
     return written - end > UNSENT_MEMORY_BYTES_MAX;
@@ -73,7 +75,7 @@ final class Retention {
     return bytes;
   }
 
-  /** Bytes stored since the claim's replica disconnected. */
+  /** Returns how many bytes the AOF has grown on disk since the replica disconnected. */
   private static long missedBytes(Claim claim, Segment[] segments, long end) {
     return claim.isConnected() ? 0 : storedBytes(segments, claim.disconnectedOffset(), end);
   }
@@ -86,8 +88,8 @@ final class Retention {
   }
 
   /**
-   * How many bytes of the AOF the volume can keep for replicas: half of what would be free without
-   * any segment, while the next base is being written.
+   * Returns the retention limit that disk space imposes. The limit is half of the space that would
+   * be free with no segments on disk and one more base snapshot.
    *
    * @param roomBytes see {@link SegmentedLog#roomBytes}
    */
@@ -106,14 +108,17 @@ final class Retention {
   }
 
   /**
-   * Returns the reason to delete the oldest segment, ignoring pins, or null to keep it. It is kept
-   * if it is open, the newest base needs it, or no limit is exceeded. The volume limit always
-   * applies: files not needed for a restart may not use more space than remains free. Former bases
-   * count towards it, and are deleted before the first segment they need. They also count towards
-   * an explicit retention size, but not the automatic one, of which they would use half.
+   * Returns the reason to delete the oldest segment, or null to keep it. The segment is kept if it
+   * is open, if a restart needs it, or if no limit is exceeded. The caller checks for pins.
+   *
+   * <p>The disk space limit always applies: files that a restart does not need may not use more
+   * space than remains free. Superseded bases count towards that limit, and are deleted before the
+   * first segment they need. They also count towards a configured retention size. They do not count
+   * towards the automatic size, because one base would use half of it.
    *
    * <p>A segment that a reader still needs is exempt from the size and time limits, but not from
-   * the volume limit. Segments before a missing or corrupt one are useless to readers.
+   * the disk space limit. Segments before a missing or corrupt one are deleted, because readers
+   * cannot use them.
    *
    * @param followedFrom the lowest offset that a reader needs; {@link Long#MAX_VALUE} without
    *     readers
@@ -160,10 +165,11 @@ final class Retention {
   }
 
   /**
-   * Whether to delete the oldest base instead of the oldest segment, which ends at {@code end}.
-   * True if that base needs the segment. With automatic retention, also true if the volume cannot
-   * hold both a former base and the segments for which a partial resync is cheaper than a full
-   * sync.
+   * Whether to delete the oldest base snapshot instead of the oldest segment, which ends at {@code
+   * end}. True if that base would be useless without the segment.
+   *
+   * <p>With automatic retention, also true if disk space is short and the segment is still recent.
+   * Recent means that a partial resync from the segment is cheaper than a full sync.
    */
   static boolean isBaseFirst(
       Reason reason, long end, List<BaseInfo> bases, long written, LogOptions options) {
@@ -174,12 +180,18 @@ final class Retention {
             && written - end < AUTO_BASES * newestBytes(bases));
   }
 
-  /** Whether a claim has not expired. */
+  /**
+   * Whether a replica's {@link Claim} still applies: the replica has missed at most {@code
+   * sizeLimit} bytes.
+   */
   static boolean isInForce(Claim claim, Segment[] segments, long written, long sizeLimit) {
     return missedBytes(claim, segments, written) <= sizeLimit;
   }
 
-  /** The lowest offset of all unexpired claims, or {@link Long#MAX_VALUE} if there are none. */
+  /**
+   * Returns the lowest offset that an unexpired {@link Claim} protects, or {@link Long#MAX_VALUE}
+   * if there is none.
+   */
   static long claimedFrom(List<Claim> claims, Segment[] segments, long written, long sizeLimit) {
     long least = Long.MAX_VALUE;
     for (Claim claim : claims) {
@@ -190,7 +202,10 @@ final class Retention {
     return least;
   }
 
-  /** The headroom before a claim expires or the volume limit overrides it. */
+  /**
+   * Returns how much more can be written before a replica's {@link Claim} expires or disk space
+   * runs short.
+   */
   static Headroom headroom(
       Claim claim,
       Segment segment,
@@ -213,13 +228,17 @@ final class Retention {
                 RetentionLimit.SIZE.setting()));
   }
 
-  /** The headroom of a reader of an in-memory AOF before {@link #isTooMuch} applies. */
+  /**
+   * Returns how much further a reader of an in-memory AOF may lag before its data is dropped
+   * ({@link #isTooMuch}).
+   */
   static Headroom headroomInMemory(long offset, long end) {
     return Headroom.within(UNSENT_MEMORY_BYTES_MAX, end - offset, ResyncPolicy.LOG_SETTING);
   }
 
   /**
-   * The headroom of a segment before {@link #reasonToRetire} deletes it.
+   * Returns the bytes and time left before {@link #reasonToRetire} selects the segment for
+   * deletion.
    *
    * @param end the stream's end offset, which may exceed the written offset
    * @param roomBytes see {@link SegmentedLog#roomBytes}
@@ -234,7 +253,8 @@ final class Retention {
       long nowMillis) {
     long usedBytes = storedBytes(segments, segment.start(), end);
     if (!options.isRetentionAuto() && options.basesKept() > 1) {
-      // A later base outlives the segment, and counts towards the limit once it is superseded.
+      // Superseded bases count towards the retention size. Add the largest base that is newer than
+      // the segment, because retention deletes the segment before that base.
       long segmentEnd = segment.end(end);
       usedBytes +=
           bases.stream()

@@ -8,8 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The background scrubber of an AOF. Each step compares file stamps, which quickly detects changes
- * by other programs, and verifies some checksums, which eventually detects disk corruption.
+ * The background scrubber of an AOF. Each step compares file metadata ({@link FileStamp}) to detect
+ * changes by other programs quickly. Each step also verifies a few checksums, to detect disk
+ * corruption eventually.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -17,7 +18,8 @@ public final class Scrub {
   private static final int STAMPS_PER_STEP = 256;
   private static final long WHOLE_FILE_PERIOD_MILLIS = TimeUnit.HOURS.toMillis(6);
 
-  // A growing segment is read again and again: at 1 MB/s on average, and at most every 5 s.
+  // The open segment is verified repeatedly as it grows: at 1 MB/s on average, and at most every 5
+  // s.
   private static final long OPEN_BYTES_PER_MILLI = 1000;
   private static final long OPEN_PERIOD_MILLIS_MIN = 5000;
 
@@ -30,7 +32,7 @@ public final class Scrub {
   private long openVerifiedMillis;
   private long openVerifiedEnd;
 
-  /** Checks the files of {@code log}. */
+  /** Creates a scrubber for the files of {@code log}. */
   public Scrub(SegmentedLog log) {
     this.log = log;
     this.checks = log.checks();
@@ -42,7 +44,10 @@ public final class Scrub {
     return log == other;
   }
 
-  /** Takes one step, which reads about {@code bytesMax} of files that have not changed. */
+  /**
+   * Runs one scrubbing step. Verifies about {@code bytesMax} bytes, plus any file whose metadata
+   * has changed.
+   */
   public void step(long bytesMax) throws IOException {
     log.restoreManifest();
     if (checks.doubts() > 0) {
@@ -73,7 +78,10 @@ public final class Scrub {
     }
   }
 
-  /** If the stamp changes while the journal is idle, another program has written to the file. */
+  /**
+   * Verifies the open segment if its file changed while the server appended nothing. Another
+   * program must then have written to the file.
+   */
   private void checkIdleOpenSegment() throws IOException {
     long written = log.writtenOffset();
     Segment open = log.segmentAt(written);
@@ -90,7 +98,10 @@ public final class Scrub {
     }
   }
 
-  /** Starts verifying the least recently verified file; among unverified files, the newest. */
+  /**
+   * Starts verifying the least recently verified file. Files that were never verified come first,
+   * newest first.
+   */
   private @Nullable Verification beginNext(List<CheckedFile> files) throws IOException {
     long now = log.nowMillis();
     CheckedFile oldest = null;

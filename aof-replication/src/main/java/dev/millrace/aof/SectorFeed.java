@@ -7,9 +7,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Passes the backlog to a {@link LogWriter} in writes that end between two units or with a sector
- * of the file. A sector that was written back half full, and is then lost, ends in zeros. If those
- * could begin inside a value, even a short command would need a {@link Proof}.
+ * Copies the backlog to a {@link LogWriter}, ending every write at a command or transaction
+ * boundary or at a disk sector boundary.
+ *
+ * <p>After a power cut, a partly written sector can end in zeros. This alignment keeps those zeros
+ * from starting in the middle of a value. Otherwise even short commands would need a checksum
+ * ({@link Proof}).
  *
  * <p>Owned by: journal thread.
  */
@@ -20,7 +23,7 @@ final class SectorFeed {
   private final BacklogReader reader;
   private final LogWriter writer;
 
-  /** A sector that lies in two blocks of the backlog, until it is written. */
+  /** Buffer for assembling a disk sector whose bytes span two backlog blocks. */
   private final ByteBuffer joined = ByteBuffer.allocateDirect(Proof.SECTOR_BYTES).limit(0);
 
   SectorFeed(BacklogReader reader, LogWriter writer) {
@@ -28,7 +31,10 @@ final class SectorFeed {
     this.writer = writer;
   }
 
-  /** Does one write towards {@code end}, where a unit ends. It may be repeated if it throws. */
+  /**
+   * Writes the next chunk before {@code end}, which must be a command or transaction boundary. The
+   * call may be retried after an exception.
+   */
   void writeNext(long end) throws IOException {
     if (joined.limit() == 0) {
       ByteBuffer bytes = peek(WRITE_BYTES_MAX, end);

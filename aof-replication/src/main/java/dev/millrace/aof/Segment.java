@@ -10,16 +10,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An AOF segment: open while it is the last, then sealed. Compression and decompression replace the
- * object, so that check results for one file are never applied to the other.
+ * One segment file of the AOF. The last segment is open for appending; all others are sealed.
+ * Compression and decompression create a new instance, so that verification results for the old
+ * file are never applied to the new file.
  *
- * <p>Owned by: the journal thread until it is sealed; any thread may read it.
+ * <p>Owned by: the journal thread until the segment is sealed; any thread may read it.
  */
 final class Segment extends CheckedFile {
   /** The storage format. */
   enum Form {
     PLAIN,
-    /** Plain, because compression has been tried and gains too little. */
+    /** Uncompressed, because compression was tried and saved too little space. */
     INCOMPRESSIBLE,
     COMPRESSED
   }
@@ -28,7 +29,7 @@ final class Segment extends CheckedFile {
   private final long savedBytes;
   private final AtomicInteger readers = new AtomicInteger();
   private volatile Form form;
-  // Published by the volatile write of content that marks the segment as sealed.
+  // Needs no volatile: seal() publishes this field through its volatile write to the content field.
   private long sealedMillis;
   private volatile Content content = new Content(0, 0, false);
   private volatile boolean recreated;
@@ -111,7 +112,10 @@ final class Segment extends CheckedFile {
     return name.startOffset();
   }
 
-  /** For the open segment, covers only the bytes up to its last checkpoint. */
+  /**
+   * Returns the expected length and checksum. For the open segment, both end at the last
+   * checkpoint.
+   */
   @Override
   Content content() {
     return content;

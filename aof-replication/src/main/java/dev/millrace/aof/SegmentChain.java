@@ -14,11 +14,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory's segments as a contiguous chain: each ends where the next begins (L2).
+ * A directory's segments as a contiguous chain: each ends where the next begins (law L2).
  *
  * @param older the contiguous segments before {@code from}, retained for replicas
  * @param needed the segments that a restart needs; never empty, and the last is open
- * @param from offset at which replay starts: that of the base, or the start of the AOF
+ * @param from offset at which replay starts: the base snapshot's offset, or 0 without a base
  */
 record SegmentChain(List<Link> older, List<Link> needed, long from) {
   /**
@@ -130,7 +130,8 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
   }
 
   /**
-   * Collects segments backwards from {@code from} to the first gap; older ones are useless (L2).
+   * Collects segments backwards from {@code from} until a gap. Segments before a gap are unusable
+   * (law L2).
    */
   private static List<Link> older(List<Link> all, long from) {
     List<Link> older = new ArrayList<>();

@@ -43,7 +43,10 @@ final class SegmentCheck {
     this.bytesEnd = bytesEnd;
   }
 
-  /** Reads every byte of the file once. */
+  /**
+   * Reads a segment once: checksums a sealed segment, or finds the open segment's last complete
+   * command.
+   */
   static SegmentCheck read(
       SegmentStore store, SegmentChain.Link link, StreamScanner scanner, boolean open)
       throws IOException {
@@ -83,7 +86,7 @@ final class SegmentCheck {
     return link.name();
   }
 
-  /** Where the file ends. */
+  /** Returns the replication offset at which the file ends. */
   long fileEnd() {
     return link.end();
   }
@@ -92,7 +95,7 @@ final class SegmentCheck {
     return wholeCrc;
   }
 
-  /** Throws if this segment, which is not the last, is corrupt. */
+  /** Throws if this segment is corrupt. Not for the last segment, which may have a torn tail. */
   void requireWhole(LedgerState state, StreamScanner scanner) throws IOException {
     LedgerRecord.Sealed seal = state.sealed(name().startOffset());
     if (seal != null && seal.end() == link.end() && seal.crc32c() == wholeCrc) {
@@ -106,7 +109,8 @@ final class SegmentCheck {
     if (seal != null) {
       throw damaged(checksummedEnd(state), "checksum mismatch in a sealed segment");
     }
-    // No checksum covers all of it: it must at least be made of whole commands.
+    // No checksum covers the whole segment, so at least check that it consists of complete
+    // commands.
     long units = withContent(store, link, scanner::wholeUnitsEnd);
     if (units < link.end() - name().startOffset()) {
       throw damaged(name().startOffset() + units, "no complete command");
@@ -136,10 +140,12 @@ final class SegmentCheck {
   }
 
   /**
-   * Returns the valid end of the open segment: the last complete command before any bytes that fail
-   * a checkpoint or a {@link Proof}. Data that the ledger records as durable cannot be torn, so a
-   * mismatch there is corruption. If such data is missing, the result is less than {@link
-   * LedgerState#durable} and the caller decides whether to accept that.
+   * Returns the offset at which the open segment's valid data ends. Valid data consists of complete
+   * commands, and stops at the first checksum mismatch in a checkpoint or a {@link Proof}.
+   *
+   * <p>Data that the ledger records as fsynced cannot be torn, so a mismatch there is corruption.
+   * If fsynced data is missing, the result is less than {@link LedgerState#durable} and the caller
+   * decides whether to accept the loss.
    */
   long openEnd(LedgerState state, StreamScanner scanner, List<String> report) throws IOException {
     long start = name().startOffset();
@@ -169,7 +175,10 @@ final class SegmentCheck {
     return end;
   }
 
-  /** The offsets of the commands before {@code end} that may have lost a sector. */
+  /**
+   * Returns the offsets of the commands before {@code end} in which a power cut may have zeroed a
+   * disk sector.
+   */
   List<Long> doubtfulCommands(LedgerState state, StreamScanner scanner, long end)
       throws IOException {
     return tail(Math.max(checksummedEnd(state), durableEnd(state)), end, scanner).doubtful();
@@ -186,7 +195,7 @@ final class SegmentCheck {
         content -> TailCheck.of(store, name(), content, from, scanner));
   }
 
-  /** The end of the last checkpoint that is known to be durable, which is a command boundary. */
+  /** Returns the end offset of the last fsynced checkpoint. That offset is a command boundary. */
   private long durableEnd(LedgerState state) {
     if (state.durable() >= link.end()) {
       return link.end();
@@ -212,7 +221,7 @@ final class SegmentCheck {
     return withContent(store, link, content -> content.get(ValueLayout.JAVA_BYTE, position) == '#');
   }
 
-  /** Continues a checksum over the bytes before {@code end}. */
+  /** Adds the segment's bytes before {@code end} to the given checksum. */
   void wholeCrcUpTo(long end, CRC32C into) throws IOException {
     withContent(
         store,
@@ -224,8 +233,9 @@ final class SegmentCheck {
   }
 
   /**
-   * Makes the bytes up to {@code end} durable; after a kill, some may be only in the page cache.
-   * They are rewritten first, because an fsync skips pages for which an earlier fsync failed.
+   * Makes the bytes up to {@code end} durable, because a killed server may have left some only in
+   * the page cache. Rewrites the bytes first, because an fsync skips pages for which an earlier
+   * fsync failed.
    *
    * @param durable the offset up to which the bytes are known to be fsynced
    */

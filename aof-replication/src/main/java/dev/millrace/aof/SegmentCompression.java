@@ -9,21 +9,26 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which segments are compressed. Those from the newest base on are in the manifest and stay
- * plain, so that a stock server can load them; a rollback to an older base expands segments again.
+ * Decides which segments to compress. Segments after the newest base snapshot are in the manifest
+ * and stay uncompressed, so that stock Redis can load them. A rollback to an older base
+ * decompresses the segments after that base.
  *
  * <p>Threads: {@link #hasWork} never blocks. One thread at a time compresses, and another may roll
  * back; neither is the executor.
  */
 public final class SegmentCompression {
-  /** A replay decodes a segment into memory, so larger ones stay plain. */
+  /**
+   * Segments above this size stay uncompressed, because a replay decompresses a whole segment into
+   * memory.
+   */
   private static final long SEGMENT_BYTES_MAX = 1L << 30;
 
   private final SegmentedLog log;
   private final SegmentStore store;
   private final HeldSegments segments;
 
-  // The base that a rollback is about to return to. Written by the thread that rolls back.
+  // Segments from this offset on stay uncompressed for a pending rollback. Written by the rollback
+  // thread.
   private volatile long plainFrom = Long.MAX_VALUE;
 
   SegmentCompression(SegmentedLog log, HeldSegments segments) {
@@ -51,7 +56,10 @@ public final class SegmentCompression {
     return segment != null && new Conversion(log, segments, segment, pace).run();
   }
 
-  /** The newest first: if compression falls behind, retention deletes the oldest anyway. */
+  /**
+   * Picks the newest compressible segment. If compression falls behind, retention deletes the
+   * oldest segments anyway.
+   */
   private @Nullable Segment next() {
     for (Segment segment : Arrays.asList(segments.all()).reversed()) {
       if (mayCompress(segment)) {
@@ -74,7 +82,8 @@ public final class SegmentCompression {
   }
 
   /**
-   * Expands the segments from {@code offset} on, and keeps them plain until {@link #release}.
+   * Decompresses the segments from {@code offset} on, and keeps them uncompressed until {@link
+   * #release}.
    *
    * @param spareBytes free space that must remain
    */

@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 
 /**
- * Operations on a segment's file, whether plain or compressed. One form is made durable before the
- * other is deleted; if both exist, the plain file takes precedence.
+ * Operations on a segment's file, whether plain (uncompressed) or compressed. A conversion fsyncs
+ * the new file before deleting the old one. If both files exist, the plain file takes precedence.
  *
  * <p>Threads: any but the executor.
  */
@@ -19,7 +19,10 @@ public final class SegmentFiles {
 
   private SegmentFiles() {}
 
-  /** Opens a segment to read its plain bytes, even while a server changes its form. */
+  /**
+   * Opens a segment for reading its uncompressed bytes, even while a server is compressing or
+   * decompressing the file.
+   */
   public static SegmentFile open(SegmentStore store, SegmentName name) throws IOException {
     try {
       return store.openToRead(name.fileName());

@@ -23,7 +23,7 @@ public record SegmentInfo(
     @Nullable Integer crc32c,
     long sealedMillis,
     boolean rotten) {
-  /** Whether its file is {@link SegmentName#compressedFileName}. */
+  /** Whether the segment is stored compressed, under {@link SegmentName#compressedFileName}. */
   public boolean isCompressed() {
     return storedBytes < range.lengthBytes();
   }

@@ -3,9 +3,9 @@ package dev.millrace.aof;
 import dev.millrace.aof.files.SegmentFile;
 
 /**
- * A range of stream bytes within one file.
+ * A range of replication stream bytes within one segment file.
  *
- * @param file stays open until the source moves to the next segment or is closed
+ * @param file stays open until the {@link SegmentSource} moves to the next segment or is closed
  * @param filePosition position of the first byte in the file
  * @param bytes the length, at least 1
  * @param offset replication offset of the first byte

@@ -8,7 +8,7 @@ import java.lang.foreign.Arena;
 public final class SegmentReplay {
   private SegmentReplay() {}
 
-  /** Replays from {@code from}, a segment start, to {@code to} or the written offset if lower. */
+  /** Replays the written bytes in {@code [from, to)}. A segment must start at {@code from}. */
   public static void of(SegmentedLog log, long from, long to, ReplayTarget target)
       throws IOException {
     for (SegmentInfo segment : log.segments()) {

@@ -10,8 +10,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the stream from segment files for one receiver, up to the written offset, following the
- * open segment as it grows:
+ * Reads the replication stream from segment files for one receiver, such as a replica. Reads up to
+ * the written offset, and follows the open segment as it grows:
  *
  * <pre>
  *   while (receiver is not near the end) {
@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  *   BacklogReader reader = source.handOver(backlog, nearBytes);
  * </pre>
  *
- * <p>Unsent bytes are pinned (L3) unless disk space runs low. Each segment is verified before any
- * of its bytes are returned (L8), which can be slow the first time. Owned by: one transfer thread,
- * never the executor.
+ * <p>A {@link Pin} protects the unsent bytes from deletion (law L3), unless disk space runs low.
+ * Each segment is verified before any of its bytes are returned (law L8), which can be slow the
+ * first time. Owned by: one transfer thread, never the executor.
  */
 public final class SegmentSource implements AutoCloseable {
   /** Decides whether a segment may be read. */
@@ -49,7 +49,7 @@ public final class SegmentSource implements AutoCloseable {
     this.admission = admission;
   }
 
-  /** Null if the offset is no longer held. */
+  /** Opens a source at the offset. Returns null if the AOF no longer contains that offset. */
   static @Nullable SegmentSource open(
       SegmentedLog log, HeldSegments segments, long offset, Admission admission) {
     Pin pin = log.pinForReader(offset);
@@ -74,16 +74,18 @@ public final class SegmentSource implements AutoCloseable {
   }
 
   /**
-   * Returns the next plain bytes, at most {@code maxBytes} and within one file or compressed frame,
-   * or null if the receiver has caught up. Returns the same bytes until {@link #advance} is called.
+   * Returns the next uncompressed bytes, or null if the receiver has caught up. The piece has at
+   * most {@code maxBytes} and lies within one file or compressed frame. Returns the same bytes
+   * until {@link #advance} is called.
    *
-   * @throws IOException on an I/O error, a missing or corrupt file, or a revoked pin
+   * @throws IOException on an I/O error, a missing or corrupt file, or a revoked {@link Pin}
    */
   public @Nullable SegmentPiece next(long maxBytes) throws IOException {
     Check.that(maxBytes > 0, "a piece has at least one byte");
     long written = log.writtenOffset();
     Segment current = current(written);
-    // The next segment's bytes may count as written before this one is seen to be sealed.
+    // The written offset may already be in the next segment before we see the current segment as
+    // sealed.
     long bytes = current == null ? 0 : Math.min(current.end(written), written) - offset;
     if (current == null || bytes <= 0) {
       return null;
@@ -101,11 +103,14 @@ public final class SegmentSource implements AutoCloseable {
   }
 
   /**
-   * The stored frames that begin exactly at {@link #offset}, verified. Null in a plain segment, in
-   * the middle of a frame, or if the first frame ends after {@code endOffset}: use {@link #next}
-   * then. After sending them, {@link #advance} by their plain bytes.
+   * Returns the verified zstd frames that begin exactly at {@link #offset}. After sending the
+   * frames, {@link #advance} by their uncompressed length.
    *
-   * @param storedBytesMax exceeded only by a single frame
+   * <p>Returns null in an uncompressed segment, in the middle of a frame, or if the first frame
+   * ends after {@code endOffset}. Use {@link #next} in those cases.
+   *
+   * @param storedBytesMax maximum compressed size of the result, unless the first frame alone is
+   *     larger
    * @param endOffset the replication offset up to which the stream may be sent
    * @throws IOException as {@link #next} does
    */
@@ -122,13 +127,16 @@ public final class SegmentSource implements AutoCloseable {
     }
   }
 
-  /** Marks the segment as corrupt, so that the receiver gets a full sync instead of this frame. */
+  /** Marks the segment as corrupt, so that the receiver's next attempt gets a full sync. */
   private IOException reported(Segment corrupt, CorruptFrameException e) throws IOException {
     log.checks().condemn(corrupt, e.problem());
     return e;
   }
 
-  /** The segment of the next byte, with its file open; null when everything written was sent. */
+  /**
+   * Returns the segment that holds the next byte, and opens its file. Returns null if the receiver
+   * has caught up.
+   */
   private @Nullable Segment current(long written) throws IOException {
     requireHeld();
     while (offset < written) {
@@ -141,7 +149,10 @@ public final class SegmentSource implements AutoCloseable {
     return null;
   }
 
-  /** Throws if the pin was revoked. A waiting receiver must call this periodically. */
+  /**
+   * Throws if retention has revoked this source's {@link Pin}. A waiting receiver must call this
+   * periodically.
+   */
   public void requireHeld() throws IOException {
     pin.requireInForce();
   }
@@ -173,7 +184,8 @@ public final class SegmentSource implements AutoCloseable {
     closeFile();
     Segment next = segments.addReader(offset);
     if (next == null) {
-      // A pin is revoked before its segment is dropped.
+      // Retention revokes our Pin before it deletes the segment, so report the revocation if there
+      // was one.
       requireHeld();
       throw new IOException("the AOF no longer contains offset " + offset);
     }
@@ -204,7 +216,7 @@ public final class SegmentSource implements AutoCloseable {
     }
   }
 
-  /** Releases the file and the pin. Idempotent. */
+  /** Closes the file and lets retention delete the unsent segments. Idempotent. */
   @Override
   public void close() throws IOException {
     pin.close();

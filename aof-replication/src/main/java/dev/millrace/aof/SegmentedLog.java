@@ -34,17 +34,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The AOF, which is the replication stream on disk: contiguous segments (L2), bases and the ledger.
- * The {@link Journal} appends to the last segment.
+ * The AOF, which is the replication stream on disk. It consists of contiguous segments (law L2),
+ * base snapshots and a metadata {@link Ledger}. The {@link Journal} appends to the last segment.
  *
- * <p>{@code durable <= written} always holds (L2). A segment is deleted only if no restart needs
- * it, a retention limit requires it, and no pin protects it (L3).
+ * <p>{@code durable <= written} always holds (law L2). A segment is deleted only if a retention
+ * limit is exceeded, a restart does not need the segment, and no {@link Pin} protects it (law L3).
  *
- * <p>This class owns the offsets and the lock for structural changes. The structure itself is in
- * {@link HeldSegments}, {@link HeldBases} and {@link ManifestFile}.
+ * <p>This class owns the offsets and the lock for changing the set of files. The files are tracked
+ * by {@link HeldSegments}, {@link HeldBases} and {@link ManifestFile}.
  *
- * <p>Threads: offsets, {@link #held}, {@link #pin} and {@link #segments} never block and may be
- * used by any thread. Everything else does I/O and must not run on the executor.
+ * <p>Threads: the offset getters, {@link #held}, {@link #pin} and {@link #segments} never block and
+ * may be used by any thread. Methods that do I/O must not run on the executor.
  */
 public final class SegmentedLog implements AutoCloseable {
   static final Logger LOGGER = LoggerFactory.getLogger(SegmentedLog.class);
@@ -69,7 +69,7 @@ public final class SegmentedLog implements AutoCloseable {
   private final SegmentCompression compression;
   private volatile boolean closed;
 
-  // The start of the newest segment that is not provisional.
+  // Start offset of the newest segment that has been added to the manifest.
   private long listedUpTo;
   private @Nullable LogWriter writer;
   // Checksum of the open segment; valid while there is no writer.
@@ -195,19 +195,25 @@ public final class SegmentedLog implements AutoCloseable {
     return segments.roomBytes();
   }
 
-  /** The approximate effective retention size in stored bytes, under all limits. Any thread. */
+  /**
+   * Approximately how many bytes on disk retention keeps, given the size and disk space limits. Any
+   * thread.
+   */
   public long retentionBytes() {
     return segments.retentionBytes(written, options);
   }
 
-  /** The limit that most recently deleted a segment; initially the size limit. Any thread. */
+  /**
+   * The retention limit that caused the last segment deletion; initially the size limit. Any
+   * thread.
+   */
   public RetentionLimit lastLimit() {
     return segments.lastLimit();
   }
 
   /**
-   * Returns the headroom before {@code offset} is deleted, for a stream ending at {@code end}. Any
-   * thread.
+   * Returns the bytes and time left before retention deletes {@code offset}, given that the stream
+   * ends at {@code end}. Any thread.
    *
    * @return null if the offset is not on disk
    */
@@ -215,12 +221,18 @@ public final class SegmentedLog implements AutoCloseable {
     return segments.headroom(offset, end, options);
   }
 
-  /** Returns the headroom of a claimed offset. */
+  /**
+   * Returns how close retention is to deleting the position that a replica's {@link Claim}
+   * protects.
+   */
   public @Nullable Headroom headroom(Claim claim, long end) {
     return segments.headroom(claim, end, options);
   }
 
-  /** Whether a restart loads this AOF. An AOF that starts after offset 0 first needs a base. */
+  /**
+   * Whether a restart would load this AOF. An AOF that starts after offset 0 is loadable only once
+   * it has a base snapshot.
+   */
   public boolean isRecoverable() {
     return manifest.isListed();
   }
@@ -230,7 +242,7 @@ public final class SegmentedLog implements AutoCloseable {
     return checks;
   }
 
-  /** The barrier that stops a stock server from loading wrong data. Any thread. */
+  /** The guard that makes stock Redis refuse this AOF instead of loading wrong data. Any thread. */
   public StockBarrier stockBarrier() {
     return manifest.barrier();
   }
@@ -246,13 +258,14 @@ public final class SegmentedLog implements AutoCloseable {
     return Arrays.stream(segments.all()).map(s -> s.info(end)).toList();
   }
 
-  /** The bases, newest first. Any thread. */
+  /** The base snapshots, newest first. Any thread. */
   public List<BaseInfo> bases() {
     return bases.all();
   }
 
   /**
-   * Retains the AOF from {@code offset} on until the pin is closed (L3, L4). Lock-free; any thread.
+   * Protects the AOF from {@code offset} on against deletion until the returned {@link Pin} is
+   * closed (laws L3, L4). Lock-free; any thread.
    *
    * @return null if the offset has been deleted
    */
@@ -266,33 +279,35 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Keeps the AOF from {@code offset} on for the change stream, beyond the retention size and time
-   * but within the free-space limit. Any thread.
+   * Retains the AOF from {@code offset} on for change stream (CDC) readers. Overrides the size and
+   * time limits of retention, but not the disk space limit. Any thread.
    *
-   * @param offset {@link Long#MAX_VALUE} when no reader needs it any more
+   * @param offset {@link Long#MAX_VALUE} when no reader needs the AOF any more
    */
   public void keepFor(long offset) {
     segments.keepFor(offset);
   }
 
-  /** Sets the positions retained for replicas, replacing all earlier claims. Any thread. */
+  /**
+   * Sets the replica positions that retention should keep, replacing the previous list. Any thread.
+   */
   public void claim(List<Claim> claims) {
     segments.claim(claims);
   }
 
-  /** The claims that retain bases which replicas are receiving. Any thread. */
+  /** The reservations that keep base snapshots on disk while replicas receive them. Any thread. */
   public BaseClaims baseClaims() {
     return bases.claims();
   }
 
-  /** Whether any part of the AOF is pinned. */
+  /** Whether an open {@link Pin} protects any part of the AOF from deletion. */
   public boolean isPinned() {
     return segments.isPinned();
   }
 
   /**
-   * Opens the AOF for frequent short reads from {@code offset} on; returns null if the offset is no
-   * longer held. Only sealed segments are verified.
+   * Opens the AOF for frequent short reads from {@code offset} on. Returns null if the AOF no
+   * longer contains the offset. Verifies sealed segments, but not the open one.
    */
   public @Nullable SegmentSource openTransfer(long offset) {
     return SegmentSource.open(
@@ -300,7 +315,7 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Opens the AOF for a replica, verifying every segment before it is sent (L8). The offset may
+   * Opens the AOF for a replica, verifying every segment before it is sent (law L8). The offset may
    * exceed the written offset.
    *
    * @param verifyingPace called with the size of each verified chunk; may block
@@ -310,12 +325,15 @@ public final class SegmentedLog implements AutoCloseable {
         this, segments, offset, s -> checks.requireIntact(s, true, verifyingPace));
   }
 
-  /** Begins new bases. */
+  /** Returns the factory for writing new base snapshots. */
   public BaseDrafts drafts() {
     return drafts;
   }
 
-  /** Verifies a base (L8) and opens it for sending. It stays readable if it is later deleted. */
+  /**
+   * Verifies a base snapshot (law L8) and opens it for sending. The handle stays readable if the
+   * file is later deleted.
+   */
   public SegmentFile openBase(BaseInfo base) throws IOException {
     checks.requireIntact(base);
     return store.openToRead(new BaseName(base.offset()).fileName());
@@ -327,9 +345,9 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Replaces the AOF with a new one whose base is {@code draft}. Its offset is adopted only now
-   * that the dataset is complete (L5). The journal must be stopped and no pins may be open. See
-   * {@link LogStart} for crash safety.
+   * Replaces the AOF with a new one whose base snapshot is {@code draft}. The AOF's offset changes
+   * only here, once the snapshot is complete (law L5). The journal must be stopped and no {@link
+   * Pin} may be open. See {@link LogStart} for crash safety.
    *
    * @param newHistory the replication IDs of the dataset
    */
@@ -340,7 +358,7 @@ public final class SegmentedLog implements AutoCloseable {
     });
   }
 
-  /** Switches to a replacement AOF. The journal must be stopped and no pins may be open. */
+  /** Switches to a replacement AOF. The journal must be stopped and no {@link Pin} may be open. */
   void replace(NextLog next) throws IOException {
     structure.lock();
     try {
@@ -361,10 +379,10 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** Changes the stream's IDs from {@code offset} on. Journal thread. */
+  /** Records a change of replication ID at {@code offset}. Journal thread. */
   void changeHistory(long offset, ReplicationHistory newHistory) throws IOException {
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory));
-    // L5: make this durable, because a copy of this AOF may continue under the old ID.
+    // Fsync the new ID now, because a copy of this AOF may continue under the old ID (law L5).
     ledger.sync();
     history = newHistory;
   }
@@ -382,7 +400,10 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** Records that the journal has closed its writer, and wakes threads waiting for it. */
+  /**
+   * Records that the journal has closed its writer, and wakes the threads that wait for a new
+   * segment.
+   */
   void writerClosed() {
     structure.lock();
     try {
@@ -405,7 +426,10 @@ public final class SegmentedLog implements AutoCloseable {
     durable = offset;
   }
 
-  /** Makes a new open segment, whose file exists, visible to readers. No lock. Journal thread. */
+  /**
+   * Makes a new open segment visible to readers. The file must already exist. Called by the journal
+   * thread, without the lock.
+   */
   void begin(Segment segment) {
     Check.that(
         segment.start() == written,
@@ -427,7 +451,9 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** Makes a finished draft the base. Crash steps: see {@link HeldBases#adopt}. */
+  /**
+   * Installs a finished snapshot as the AOF's base. See {@link HeldBases#adopt} for crash safety.
+   */
   void adopt(BaseDraft draft) throws IOException {
     structure.lock();
     try {
@@ -484,7 +510,10 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** Runs a step under the structure lock. Skips it and returns false if the AOF is closed. */
+  /**
+   * Runs a step under the lock that guards the set of files. If the AOF is closed, skips the step
+   * and returns false.
+   */
   boolean whileUnchanged(DiskStep step) throws IOException {
     structure.lock();
     try {
@@ -506,7 +535,10 @@ public final class SegmentedLog implements AutoCloseable {
     return segments.find(offset);
   }
 
-  /** The segment that contains an offset which the server has pinned. */
+  /**
+   * Returns the segment that contains the offset. The caller must hold a {@link Pin} on that
+   * offset.
+   */
   Segment requireSegmentAt(long offset) {
     return Check.present(segments.find(offset), "the segment of a pinned offset");
   }

@@ -12,12 +12,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a stock server refuse the manifest while it would load wrong data (decision 0055). It would
- * miss the segments that are not listed yet. And it begins each file in database 0, which
- * <i>misreads</i> a replica's segment that continues in another database without a {@code SELECT}.
+ * Makes stock Redis refuse the manifest whenever it would load wrong data (decision 0055). There
+ * are two cases. First, Redis would miss segments that the manifest does not list yet. Second,
+ * Redis starts each file in database 0, so it <i>misreads</i> a replica's segment that continues in
+ * another database without a {@code SELECT}.
  *
- * <p>The barrier is a line that is appended before such bytes are written. It is not fsynced: the
- * journal must not wait for that, and only a crash of the process is promised.
+ * <p>The barrier is a manifest line that Redis rejects. The line is appended before the affected
+ * bytes are written. It is not fsynced, because the journal must not wait, so the guarantee covers
+ * a process crash but not a power cut.
  *
  * <p>Threads: any. The monitor is never held during an fsync, and never taken by the executor.
  */
@@ -28,7 +30,10 @@ public final class StockBarrier {
   private final SegmentStore store;
   private final String logName;
 
-  /** The newest segment that is misread, listed or not. */
+  /**
+   * Start offset of the newest segment that stock Redis would apply to the wrong database. The
+   * manifest may not list that segment yet.
+   */
   private final AtomicLong misread = new AtomicLong();
 
   // Guarded by this.
@@ -42,15 +47,17 @@ public final class StockBarrier {
     this.logName = logName;
   }
 
-  /** Whether a stock server knows the database of what follows these bytes. */
+  /**
+   * Whether the bytes begin with a SELECT, so that stock Redis applies them to the right database.
+   */
   public static boolean beginsWithSelect(MemorySegment stream) {
     return stream.byteSize() >= SELECT.length
         && stream.asSlice(0, SELECT.length).mismatch(MemorySegment.ofArray(SELECT)) < 0;
   }
 
   /**
-   * Marks the newest segment of a manifest that may be misread, for a caller that does not know
-   * which database is selected where.
+   * Returns a copy of the manifest that flags the newest segment without a leading SELECT as unsafe
+   * for stock Redis. For callers that do not know in which database each segment starts.
    */
   static Manifest suspect(SegmentStore store, Manifest manifest) throws IOException {
     Manifest plain = new Manifest(manifest.base(), manifest.baseSequence(), manifest.segments());
@@ -66,7 +73,10 @@ public final class StockBarrier {
     return plain;
   }
 
-  /** Treats every segment that does not begin with a {@code SELECT} as misread. Does I/O. */
+  /**
+   * Flags every segment that does not begin with a {@code SELECT} as unsafe for stock Redis. Does
+   * I/O.
+   */
   public void suspectAll() throws IOException {
     Manifest listed = Manifest.read(store, logName);
     if (listed != null) {
@@ -74,17 +84,20 @@ public final class StockBarrier {
     }
   }
 
-  /** Notes a segment that is misread. Never blocks. */
+  /** Records that stock Redis would apply this segment to the wrong database. Never blocks. */
   public void misreadAt(long segment) {
     misread.accumulateAndGet(segment, Math::max);
   }
 
-  /** The newest segment that is misread, or {@link Manifest#NOT_MISREAD}. Never blocks. */
+  /**
+   * Returns the start offset of the newest segment that stock Redis would apply to the wrong
+   * database, or {@link Manifest#NOT_MISREAD}. Never blocks.
+   */
   public long misread() {
     return misread.get();
   }
 
-  /** Continues with another AOF, whose manifest is null if none is kept. */
+  /** Resets the state for a new AOF. Pass null if that AOF has no manifest. */
   synchronized void reset(@Nullable Manifest manifest) {
     misread.set(manifest == null ? Manifest.NOT_MISREAD : manifest.misread());
     newestSegment = 0;
@@ -93,17 +106,20 @@ public final class StockBarrier {
     warnsOfUnlisted = false;
   }
 
-  /** Brings the barrier up to date, before the journal writes to {@code segment}. */
+  /**
+   * Appends any missing barrier lines to the manifest. Call before the journal writes to {@code
+   * segment}.
+   */
   synchronized void raiseFor(long segment) throws IOException {
     newestSegment = segment;
     try {
       appendMissing(Manifest.fileName(logName));
     } catch (NoSuchFileException deleted) {
-      // The manifest that takes its place gets the barrier.
+      // The manifest was deleted. The barrier lines are added when the manifest is rewritten.
     }
   }
 
-  /** Replaces the manifest by one that has the barrier, if that is still needed. */
+  /** Replaces the manifest file, including any barrier lines that are still needed. */
   void write(Manifest manifest) throws IOException {
     Manifest next = manifest.misreadAt(misread());
     String temporary = next.writeTemporary(store, logName);

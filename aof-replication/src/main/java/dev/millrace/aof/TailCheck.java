@@ -15,22 +15,26 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * The long commands in a part of a segment that no checksum of the ledger covers, compared with
- * their {@link Proof}s.
+ * The result of checking a segment's tail, for which the ledger has no checksum. Each long command
+ * is compared with the checksum that precedes it in the stream ({@link Proof}).
  *
- * @param torn the offset of the first command that contradicts its proof
- * @param doubtful the offsets of those before it that have no proof and may have lost a sector.
- *     Their zeros may as well be a client's, and fsynced, so they must not be truncated
+ * @param torn the offset of the first command that fails its checksum
+ * @param doubtful the offsets of earlier commands that have no checksum and contain zeros that look
+ *     like a lost sector. These commands must not be truncated, because the zeros may be fsynced
+ *     client data
  */
 public record TailCheck(OptionalLong torn, List<Long> doubtful) {
 
-  /** Other writers' lost sectors can keep an earlier version of their start. */
+  /**
+   * The zeros to look for at the end of a sector. Only the end is checked: if another program wrote
+   * the AOF, a lost sector may still start with data from an earlier write.
+   */
   private static final MemorySegment ZEROED_SECTOR_END = MemorySegment.ofArray(new byte[64]);
 
   /**
-   * Checks the commands from {@code from} on, as far as they are complete.
+   * Checks all complete commands that start at or after {@code from}.
    *
-   * @param content of the segment {@code name}
+   * @param content the bytes of the segment {@code name}
    * @param from the offset of a command
    */
   public static TailCheck of(
@@ -58,7 +62,10 @@ public record TailCheck(OptionalLong torn, List<Long> doubtful) {
     return new TailCheck(OptionalLong.empty(), doubtful);
   }
 
-  /** Where a proof would be. On a replica, a segment may end between a proof and its command. */
+  /**
+   * Returns the bytes just before a command, where its {@link Proof} would be. On a replica, those
+   * bytes may be in the previous segment.
+   */
   private static MemorySegment before(
       SegmentStore store, SegmentName name, MemorySegment content, long at) throws IOException {
     if (at > 0) {

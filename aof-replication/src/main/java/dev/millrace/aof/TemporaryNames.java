@@ -2,7 +2,7 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.format.Manifest;
 
-/** The names of the unfinished files in the directory of an AOF. */
+/** Recognizes the names of temporary files in an AOF directory. */
 public final class TemporaryNames {
 
   private TemporaryNames() {}

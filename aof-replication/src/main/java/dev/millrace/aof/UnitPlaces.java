@@ -21,7 +21,10 @@ public final class UnitPlaces {
     }
   }
 
-  /** Returns the last boundary at or before {@code offset}, which must be pinned. */
+  /**
+   * Returns the last command or transaction boundary at or before {@code offset}. The caller must
+   * hold a {@link Pin} on that offset.
+   */
   public static long lastEnd(SegmentedLog log, StreamScanner scanner, long offset)
       throws IOException {
     Segment segment = log.requireSegmentAt(offset);

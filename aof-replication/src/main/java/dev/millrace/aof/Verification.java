@@ -36,7 +36,8 @@ final class Verification {
     this.store = store;
     this.file = file;
     this.content = file.content();
-    // Take the stamp before reading, so that a write during verification is detected later.
+    // Record the file's metadata before reading, so that a write during verification is detected
+    // later.
     this.stamp = store.stamp(file.fileName());
   }
 

@@ -23,13 +23,13 @@ import java.util.function.BooleanSupplier;
  * <p>At most {@value Sleepers#SLOTS} threads may be parked at a time. Thread-safe.
  */
 public final class AdaptiveWaitStrategy implements WaitStrategy {
-  /** {@link #await} without a deadline. */
+  /** The deadline value that makes {@link #await} wait indefinitely. */
   public static final long NO_DEADLINE = Long.MAX_VALUE;
 
   private static final int SPINS = 200;
   private static final int YIELDS = 20;
 
-  /** Polling interval for an upstream consumer, which does not signal its progress. */
+  /** How often a consumer polls an upstream consumer, because consumers do not signal progress. */
   private static final long DEPENDENT_PARK_NANOS = 20_000;
 
   private final Environment environment;
@@ -38,7 +38,7 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
   private final int spins;
   private final int yields;
 
-  /** Spins only on more than two cores. */
+  /** Creates a strategy that spins only if the machine has more than two cores. */
   public AdaptiveWaitStrategy(Environment environment) {
     this(environment, environment.cores());
   }
@@ -105,7 +105,7 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
     sleepers.wakeAll();
   }
 
-  /** Threads asleep now, or about to sleep. */
+  /** Returns the number of threads that are parked or about to park. */
   public int sleepers() {
     return sleepers.count();
   }
@@ -141,7 +141,7 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
     }
   }
 
-  /** Parks until woken or the deadline; false when the deadline had passed already. */
+  /** Parks until woken or until the deadline. Returns false if the deadline had already passed. */
   private boolean park(long deadlineNanos) {
     if (deadlineNanos == NO_DEADLINE) {
       LockSupport.park(this);

@@ -8,7 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The most recent part of the replication stream, in memory, with one writer and many readers.
+ * The most recent part of the replication stream, in memory, with one writer and many readers. The
+ * blocks that have not been trimmed yet are called the window.
  *
  * <pre>
  *   heldStart                                      published      appended
@@ -17,12 +18,16 @@ import org.jspecify.annotations.Nullable;
  *       index: block number = offset / blockBytes, slot = number modulo slots
  * </pre>
  *
- * <p>L2: blocks are contiguous, readers see nothing past {@link #publishedOffset}, and published ≤
- * appended. L3: nothing at or after a {@link Hold} is trimmed, and a block is not reused while a
- * reader or slice references it. L7: the window retains the last {@code retainBytes} and grows
- * while holds lag; {@link #hasRoom} returns false at the limit. Trimmed blocks that are still being
- * read also count, up to twice the limit in total. One append may overshoot, because an executed
- * command cannot be undone.
+ * <p>Law L2: blocks are contiguous, readers see nothing past {@link #publishedOffset}, and
+ * published ≤ appended.
+ *
+ * <p>Law L3: nothing at or after a {@link Hold} is trimmed, and a block is not reused while a
+ * reader or {@link BlockSlice} references it.
+ *
+ * <p>Law L7: the window retains the last {@code retainBytes} and grows while a hold lags. At the
+ * size limit, {@link #hasRoom} returns false. Trimmed blocks that are still being read may use the
+ * same amount again, so the total is at most twice the limit. One append may exceed the limit,
+ * because an executed command cannot be undone.
  *
  * <p>Appended bytes become visible through a release store of the published offset, which readers
  * load with acquire. Only the writer may call {@link #append}, {@link #publish}, {@link #hasRoom},
@@ -36,7 +41,7 @@ public final class Backlog implements AutoCloseable {
   private static final VarHandle HOLDS;
   private static final Hold[] NO_HOLDS = {};
 
-  /** Maximum blocks trimmed, reclaimed or unmapped per call, to bound its latency. */
+  /** Maximum number of blocks trimmed, reclaimed or unmapped per call, which keeps calls short. */
   private static final int TRIM_BLOCKS_MAX = 4;
 
   static {
@@ -54,7 +59,7 @@ public final class Backlog implements AutoCloseable {
   private final BlockStore store;
   private final BlockIndex index;
 
-  /** How much more than the retained bytes the window may hold. */
+  /** How far the backlog may grow beyond {@code retainBytes}. */
   private final long headroomBytes;
 
   /** Copy-on-write; replaced by compare-and-set. */
@@ -74,7 +79,10 @@ public final class Backlog implements AutoCloseable {
   private volatile long published;
   private volatile long heldStart;
 
-  /** Target offset of the current or last trim. A new hold checks it after registering. */
+  /**
+   * Target offset of the current or last trim. {@link #tryHold} reads it to detect a concurrent
+   * trim.
+   */
   private volatile long trimIntent;
 
   private volatile boolean closed;
@@ -84,8 +92,8 @@ public final class Backlog implements AutoCloseable {
    *
    * @param retainBytes how much of the stream to retain for future readers
    * @param blockBytes block size, a power of two of at least 4096
-   * @param limitBytes maximum window size while holds lag; at least {@code retainBytes} plus two
-   *     blocks is always allowed
+   * @param limitBytes maximum backlog size while a {@link Hold} prevents trimming; raised to at
+   *     least {@code retainBytes} plus two blocks
    */
   public Backlog(long startOffset, long retainBytes, int blockBytes, long limitBytes) {
     Check.that(startOffset >= 0, "a stream cannot start at %d", startOffset);
@@ -108,13 +116,15 @@ public final class Backlog implements AutoCloseable {
     this.firstNumber = startOffset >> blockShift;
   }
 
-  // ---- the writer
+  // ---- methods for the writer thread
 
   /**
-   * Returns whether {@code bytes} more fit within the limit. False means that a hold lags behind
-   * the published offset, or that the trimmed blocks still referenced by slow readers exceed the
-   * limit; the caller should stop accepting requests and retry later. Never false when waiting
-   * would not help, so publish before waiting.
+   * Returns whether {@code bytes} more fit within the size limit. On false, the caller should stop
+   * accepting requests and retry later.
+   *
+   * <p>False has two causes: a {@link Hold} lags behind the published offset, or slow readers still
+   * reference too many trimmed blocks. The result is never false when waiting would not help. Call
+   * {@link #publish} before waiting.
    */
   public boolean hasRoom(long bytes) {
     assert isWriter();
@@ -129,8 +139,8 @@ public final class Backlog implements AutoCloseable {
     if (holdsStart() < published) {
       return false;
     }
-    // No hold lags, so unretained blocks can be trimmed; a hold may have advanced since the trim
-    // above. Once nothing is left to trim, waiting would not help.
+    // No hold lags now, but one may have advanced since the trim above, so trim again. If nothing
+    // is left to trim, return true, because waiting would not free any space.
     boolean moreToTrim = trim();
     return windowBytes() + bytes <= limit || (!moreToTrim && holdsStart() >= published);
   }
@@ -183,7 +193,10 @@ public final class Backlog implements AutoCloseable {
     trim();
   }
 
-  /** Sets the number of bytes retained for future readers; the limit changes by the same amount. */
+  /**
+   * Sets the number of bytes retained for future readers. {@link #limitBytes} changes by the same
+   * amount.
+   */
   public void retain(long bytes) {
     assert isWriter();
     Check.that(bytes >= 0, "cannot retain %d bytes", bytes);
@@ -192,8 +205,8 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Removes blocks that are neither retained nor held from the window, and reclaims unreferenced
-   * blocks, a few per call. Also called by {@link #publish}.
+   * Trims blocks that neither {@code retainBytes} nor a {@link Hold} protects, and reclaims
+   * unreferenced blocks. Handles only a few blocks per call. Also called by {@link #publish}.
    *
    * @return true if more can be trimmed immediately
    */
@@ -215,10 +228,10 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Empties the backlog and restarts it at {@code offset}, which may be lower: after a full sync a
-   * replica continues at its master's offset. Open readers get no more data.
+   * Empties the backlog and restarts it at {@code offset}. The offset may move backwards, because
+   * after a full sync a replica continues at its master's offset. Open readers get no more data.
    *
-   * @throws AssertionError if a hold is still open
+   * @throws AssertionError if a {@link Hold} is still open
    */
   public void restartAt(long offset) {
     assert isWriter();
@@ -258,7 +271,7 @@ public final class Backlog implements AutoCloseable {
     return retainBytes;
   }
 
-  /** The window size beyond which {@link #hasRoom} returns false. Writer only. */
+  /** The backlog size beyond which {@link #hasRoom} returns false. Writer only. */
   public long limitBytes() {
     return retainBytes + headroomBytes;
   }
@@ -268,7 +281,7 @@ public final class Backlog implements AutoCloseable {
     return blockBytes;
   }
 
-  // ---- any thread
+  // ---- methods for any thread
 
   /** Replication offset up to which readers may read. */
   public long publishedOffset() {
@@ -277,7 +290,7 @@ public final class Backlog implements AutoCloseable {
 
   /** The offset range in which a reader can be opened. */
   public OffsetRange held() {
-    // Read the start first: it only grows, and never exceeds an end that is read later.
+    // Read the start before the end. Both only grow, so this order guarantees start <= end.
     long start = heldStart;
     return new OffsetRange(start, publishedOffset());
   }
@@ -297,7 +310,8 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Prevents trimming from {@code offset} on until the hold advances or closes (L3).
+   * Prevents trimming at or after {@code offset} until the returned hold advances or closes (law
+   * L3).
    *
    * @throws AssertionError if the offset is not in the backlog; see {@link #tryHold}
    */
@@ -344,7 +358,7 @@ public final class Backlog implements AutoCloseable {
     store.close();
   }
 
-  // ---- for readers and holds
+  // ---- methods for BacklogReader and Hold
 
   /** Retains and returns the block containing {@code offset}, or null if it was trimmed. */
   @Nullable Block retainBlock(long offset) {
@@ -396,7 +410,7 @@ public final class Backlog implements AutoCloseable {
     currentAddress = block.address();
   }
 
-  /** Takes the first block out of the window, unless a hold needs it. */
+  /** Trims the oldest block, unless a {@link Hold} still needs that block. */
   private boolean trimFirst() {
     long end = firstEnd();
     if (end > holdsStart()) {
@@ -405,8 +419,8 @@ public final class Backlog implements AutoCloseable {
     long before = trimIntent;
     trimIntent = end;
     if (end > holdsStart()) {
-      // A hold was added concurrently. It may have seen trimIntent and closed; keep the block
-      // anyway.
+      // A hold was added concurrently, so keep the block, even though tryHold() may have seen
+      // trimIntent and given up.
       trimIntent = before;
       return false;
     }

@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the published stream sequentially from a given offset.
+ * Reads the published replication stream sequentially from a given offset.
  *
- * <p>A reader references its current block, which protects that block, but not later ones, from
- * trimming. If the next block has been trimmed, {@link #fellBehind} becomes true permanently and
- * the owner continues from files. A reader therefore pins at most one block, plus one per
- * unreleased slice.
+ * <p>A reader holds a reference to its current block only, so later blocks can still be trimmed. If
+ * the next block has been trimmed, {@link #fellBehind} becomes true permanently and the caller
+ * continues from the AOF. A reader therefore keeps at most one block in memory, plus one per
+ * unreleased {@link BlockSlice}.
  *
  * <p>Owned by: the thread that opened it, or the one it was handed to.
  */
@@ -41,15 +41,15 @@ public final class BacklogReader implements AutoCloseable {
   }
 
   /**
-   * The next bytes, at most {@code maxBytes} and inside one block; null at the published end, or
-   * when the reader fell behind.
+   * Returns the next bytes, at most {@code maxBytes} and all from one block. Returns null if every
+   * published byte has been read, or if the reader {@link #fellBehind}.
    */
   public @Nullable BlockSlice next(int maxBytes) {
     return next(maxBytes, Long.MAX_VALUE);
   }
 
   /**
-   * As {@link #next(int)}, reading not past {@code limitOffset} either, for consumers that must
+   * Like {@link #next(int)}, but does not read past {@code limitOffset}. For consumers that must
    * stop at an exact offset, such as the start of a new segment.
    */
   public @Nullable BlockSlice next(int maxBytes, long limitOffset) {
@@ -94,7 +94,7 @@ public final class BacklogReader implements AutoCloseable {
     Check.that(bytes >= 0 && bytes <= blockBytes - position, "a reader went on by %d bytes", bytes);
     offset += bytes;
     if (position + bytes == blockBytes) {
-      // Slices have their own references, and the reader needs none at the end of a block.
+      // The block is fully read, so release it. Each BlockSlice holds its own reference.
       block = null;
       view = null;
       here.release();

@@ -6,7 +6,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 
 /**
- * A reference-counted block of stream memory, mapped once and reused.
+ * A reference-counted block of backlog memory, mapped once and reused.
  *
  * <pre>
  *  references   meaning
@@ -16,11 +16,13 @@ import java.nio.ByteBuffer;
  * </pre>
  *
  * While the backlog is open, only {@link #tryReclaim} takes the count from 1 to 0, so memory is
- * never overwritten during a read. A reader finds a block through a possibly stale index, so it
- * takes a reference first and then checks {@link #number}, which changes only at count 0.
+ * never overwritten during a read. The index in which a reader finds a block may be stale. The
+ * reader therefore takes a reference first and then checks {@link #number}, which changes only at
+ * count 0.
  *
- * <p>{@link #begin}, {@link #tryReclaim}, {@link #abandon} and writing: the backlog's writer.
- * {@link #tryRetain}, {@link #retain}, {@link #release}: any thread.
+ * <p>Only the backlog's writer may write to the block or call {@link #begin}, {@link #tryReclaim}
+ * and {@link #abandon}. Any thread may call {@link #tryRetain}, {@link #retain} and {@link
+ * #release}.
  */
 final class Block {
   private static final VarHandle REFERENCES;
@@ -46,7 +48,7 @@ final class Block {
   /** Set before a closing backlog drops its reference; the last release then unmaps the block. */
   private volatile boolean abandoned;
 
-  /** Maps a block, with no references. */
+  /** Maps the memory for a new block, whose reference count starts at 0. */
   Block(int bytes) {
     this.address = BlockMemory.map(bytes);
     this.bytes = bytes;
@@ -71,7 +73,7 @@ final class Block {
     references = 1;
   }
 
-  /** Takes a reference if this still is block {@code expectedNumber} of the stream. */
+  /** Takes a reference, unless the block has been freed or no longer has {@code expectedNumber}. */
   boolean tryRetain(long expectedNumber) {
     int now = references;
     while (now != 0) {

@@ -6,14 +6,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps block numbers to blocks: slot = number modulo the slot count, a power of two. The window's
- * numbers are consecutive and never outnumber the slots, so there are no collisions.
+ * Maps block numbers to blocks: slot = number modulo the slot count, a power of two. The backlog's
+ * blocks have consecutive numbers and never outnumber the slots, so there are no collisions.
  *
- * <p>A reader may use an array that a resize has just replaced. This is safe: its block was
- * inserted before being published, a replaced array is never written again, and the reader
- * validates the block number ({@link Block#tryRetain}).
+ * <p>A reader may use an array that a resize has just replaced. This is safe for three reasons: a
+ * block is inserted before its bytes are published, a replaced array is never written again, and
+ * the reader validates the block number ({@link Block#tryRetain}).
  *
- * <p>{@link #find}: any thread. Owned by: the backlog's writer.
+ * <p>Any thread may call {@link #find}. Owned by: the backlog's writer.
  */
 final class BlockIndex {
   private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(Block[].class);
@@ -22,7 +22,9 @@ final class BlockIndex {
   // Slots are written with release and read with acquire.
   private volatile @Nullable Block[] slots;
 
-  /** An empty index for about {@code blocks} blocks; it grows when there are more. */
+  /**
+   * Creates an empty index with room for about {@code blocks} blocks. The index grows as needed.
+   */
   BlockIndex(long blocks) {
     int size = 4;
     while (size < Math.min(blocks, 1024)) {
@@ -32,14 +34,18 @@ final class BlockIndex {
   }
 
   /**
-   * Returns the block in the slot for {@code number}: the requested block, a later one, or null.
+   * Returns the block in the slot for {@code number}, or null. The slot may have been reused for a
+   * newer block.
    */
   @Nullable Block find(long number) {
     @Nullable Block[] array = slots;
     return (@Nullable Block) SLOT.getAcquire(array, slot(array, number));
   }
 
-  /** Appends a block to the window of {@code count} blocks that starts at {@code first}. */
+  /**
+   * Appends a block to the index, which currently holds {@code count} blocks numbered from {@code
+   * first}.
+   */
   void put(long number, Block block, long first, int count) {
     @Nullable Block[] array = slots;
     if (count == array.length) {

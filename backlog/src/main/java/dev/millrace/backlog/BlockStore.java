@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 
 /**
- * Allocates and recycles blocks. Holds a bounded pool of free blocks, and the retired blocks, which
- * have left the window but are still referenced by readers.
+ * Allocates and recycles blocks. Holds a bounded pool of free blocks and a list of retired blocks.
+ * A retired block has been trimmed from the backlog but is still referenced by readers.
  *
  * <p>Owned by: the backlog's writer.
  */
@@ -33,7 +33,7 @@ final class BlockStore {
     return block != null ? block : new Block(blockBytes);
   }
 
-  /** Receives a block that has left the window, with the backlog's reference on it. */
+  /** Takes over a trimmed block, together with the backlog's reference to that block. */
   void retire(Block block) {
     if (block.tryReclaim()) {
       free(block);
@@ -70,7 +70,7 @@ final class BlockStore {
     return pool.size();
   }
 
-  /** Unmaps the pool. Each retired block is unmapped by its last reader. */
+  /** Unmaps the free blocks. A block that is still being read is unmapped by its last reader. */
   void close() {
     retired.forEach(Block::abandon);
     retired.clear();

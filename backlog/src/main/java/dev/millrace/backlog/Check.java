@@ -45,7 +45,7 @@ public final class Check {
   }
 
   /** As {@link #that(boolean, String)}; the message is a {@link String#format} of the arguments. */
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
+  @SuppressWarnings("AnnotateFormatMethod") // @FormatMethod would add a dependency
   public static void that(boolean condition, String format, @Nullable Object... arguments) {
     if (!condition) {
       throw failure(format, arguments);
@@ -60,7 +60,7 @@ public final class Check {
     return value;
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
+  @SuppressWarnings("AnnotateFormatMethod") // @FormatMethod would add a dependency
   private static AssertionError failure(String format, @Nullable Object... arguments) {
     return new AssertionError(String.format(Locale.ROOT, format, arguments));
   }

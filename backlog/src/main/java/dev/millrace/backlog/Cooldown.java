@@ -1,8 +1,9 @@
 package dev.millrace.backlog;
 
 /**
- * A wall-clock delay between two attempts. It also expires if the clock steps back by more than the
- * delay; a plain deadline would stall the work for the length of that step.
+ * A wall-clock delay between two attempts at a task. The cooldown also expires if the clock is set
+ * back by more than the delay. With a plain deadline, the task would stall until the clock caught
+ * up.
  *
  * <p>Owned by: one thread.
  */
@@ -34,7 +35,7 @@ public final class Cooldown {
     return !wasStarted() || Math.abs(nowMillis - startedMillis) >= lengthMillis;
   }
 
-  /** Restarts the cooldown and returns true if it has expired. */
+  /** If the cooldown has expired, restarts it and returns true. */
   public boolean restartIfOver(long nowMillis) {
     boolean isOver = isOver(nowMillis);
     if (isOver) {

@@ -13,10 +13,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's clocks, randomness and threads. They are an input so that a simulation can run the
- * server on one thread, in virtual time, from one seed.
+ * Supplies a server's clocks, randomness and threads. They are injected so that a simulation can
+ * run the server on one thread, in virtual time, from one seed.
  *
- * <p>Every wait with a timeout goes through here. Waits without one need not: {@link
+ * <p>Every wait with a timeout must use this interface. Waits without a timeout need not: {@link
  * LockSupport#park}, locks, queues and futures work unchanged on simulated threads.
  *
  * <p>A production JVM loads only {@link #SYSTEM}, so the JIT compiler inlines these calls.
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public interface Environment {
-  @SuppressWarnings("ClassInitializationDeadlock") // only tests name the implementation
+  @SuppressWarnings("ClassInitializationDeadlock") // only tests use the subclass directly
   Environment SYSTEM = new SystemEnvironment();
 
   /** The monotonic clock, as {@link System#nanoTime}. */

@@ -5,12 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The divergence point of two servers' streams: both are identical up to this offset (L5).
+ * The divergence point of two servers' replication streams, which are identical up to this offset
+ * (law L5).
  *
- * <p>Only one server ever writes under a replication ID, so two servers that share an ID have the
- * same bytes up to the lower of their offsets for it. The shared ID with the highest such offset
- * gives the divergence point. IDs known to only one server are ignored, and an ID without writes
- * extends no further than its predecessor.
+ * <p>Only one server ever writes under a replication ID. Two servers that share an ID therefore
+ * have the same bytes up to the lower of their two offsets for that ID. The divergence point is the
+ * highest such offset over all shared IDs. IDs known to only one server are ignored. An ID without
+ * writes ends at the same offset as the ID before it.
  *
  * @param id a replication ID that is valid on both servers up to the offset
  * @param offset where the streams diverge, or where the shorter one ends

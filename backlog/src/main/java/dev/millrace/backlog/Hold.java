@@ -1,12 +1,12 @@
 package dev.millrace.backlog;
 
 /**
- * Prevents the backlog from trimming at or after {@link #offset} while open (L3). The journal has a
- * hold at its written offset, so a slow disk makes the backlog grow, up to its limit, instead of
- * losing data.
+ * While open, prevents the backlog from trimming at or after {@link #offset} (law L3). The journal
+ * (the AOF writer) keeps a hold at its written offset. A slow disk therefore loses no data, but
+ * makes the backlog grow up to its size limit.
  *
  * <p>Returned by {@link Backlog#hold}. Owned by: the thread that took the hold; the backlog's
- * writer reads its offset.
+ * writer reads the offset.
  */
 public final class Hold implements AutoCloseable {
   /** The offset of a closed hold, which retains nothing. */
@@ -14,7 +14,7 @@ public final class Hold implements AutoCloseable {
 
   private final Backlog backlog;
 
-  // Written by the owner, read by the writer when it trims. A stale value only delays trimming.
+  // Set by the hold's owner and read by Backlog.trim(). A stale value only delays trimming.
   private volatile long offset;
 
   Hold(Backlog backlog, long offset) {
@@ -22,7 +22,9 @@ public final class Hold implements AutoCloseable {
     this.offset = offset;
   }
 
-  /** First offset kept; {@link Long#MAX_VALUE} once closed. */
+  /**
+   * The first offset protected from trimming, or {@link Long#MAX_VALUE} once the hold is closed.
+   */
   public long offset() {
     return offset;
   }

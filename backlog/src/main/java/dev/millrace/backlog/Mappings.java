@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class Mappings {
-  /** Is called on the thread that maps or unmaps. Part of a mapping may be unmapped. */
+  /**
+   * Is notified of native allocations, on the thread that maps or unmaps the memory. An unmap may
+   * cover only part of a mapping.
+   */
   public interface Observer {
     void mapped(long address, long bytes);
 

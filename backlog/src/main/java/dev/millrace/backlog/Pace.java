@@ -9,11 +9,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls how promptly a consumer of the stream ring reacts to new events.
+ * Controls how promptly a consumer of the {@link StreamRing} reacts to new events.
  *
- * <p>A wake-up costs both threads a system call, which takes longer than a short command. A
- * consumer that no client is waiting for may therefore nap (sleep for a fixed time) and poll again
- * before it registers for a wake-up. Under load this saves the wake-ups and gives larger batches.
+ * <p>A wake-up costs the producer and the consumer a system call each, which takes longer than a
+ * short command. If no client is waiting, the consumer may therefore nap: it sleeps for a fixed
+ * time and polls again before asking to be woken. Under load, napping saves wake-ups and gives
+ * larger batches.
  *
  * <p>Owned by: the consumer; {@link #napNanos} and {@link #hurry} are thread-safe.
  */
@@ -25,7 +26,10 @@ public final class Pace implements SequenceBarrier {
   private @Nullable LongSupplier idleNanos;
   private long wanted;
 
-  /** Whether the last event arrived within one nap; if not, napping only adds a wake-up. */
+  /**
+   * Whether the last wait for an event was shorter than {@code napNanos}. If not, a timed sleep
+   * would only add a wake-up.
+   */
   private boolean isNapWorthwhile = true;
 
   private volatile long napNanos;
@@ -48,22 +52,22 @@ public final class Pace implements SequenceBarrier {
   }
 
   /**
-   * Sets how long an idle consumer sleeps before it registers for a wake-up; 0 (the default)
-   * disables the nap. Events are delayed by at most this time. Thread-safe.
+   * Sets how long an idle consumer sleeps before it asks the producer for a wake-up. The default,
+   * 0, disables this sleep. Events are delayed by at most this time. Thread-safe.
    */
   public void napNanos(long nanos) {
     Check.that(nanos >= 0, "cannot nap %d nanoseconds", nanos);
     napNanos = nanos;
   }
 
-  /** The length of the next nap. Any thread. */
+  /** Returns how long an idle consumer sleeps before it asks for a wake-up. Thread-safe. */
   public long napNanos() {
     return napNanos;
   }
 
   /**
-   * Ends the current nap or skips the next one, because a client is waiting for the latest event.
-   * Thread-safe; costs a system call only if the consumer is parked.
+   * Ends the consumer's current timed sleep, or skips the next one. Call when a client is waiting
+   * for the latest event. Thread-safe; costs a system call only if the consumer is parked.
    */
   public void hurry() {
     LockSupport.unpark(consumer);

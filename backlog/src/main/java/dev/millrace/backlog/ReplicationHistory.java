@@ -6,22 +6,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current replication ID and the earlier IDs, each with the offset up to which it is valid
- * (L5). A master writes under an ID only from its promotion or startup until it stops being master,
+ * The current replication ID and the earlier IDs, each with the offset up to which it is valid (law
+ * L5). A master writes under an ID only from its promotion or startup until it stops being master,
  * so two different streams never share an ID.
  *
- * <p>Redis remembers one previous ID. This class remembers more, so that a replica can be
- * disconnected across several master restarts.
+ * <p>Redis remembers one previous ID. This class remembers more, so that a replica can still
+ * partially resync after several master restarts.
  *
  * @param id the current ID
  * @param earlier the earlier IDs, immediate predecessor first; at most {@value #EARLIER_MAX}
  * @param idIsOwn whether this server generated {@code id} rather than receiving it from a master
  */
 public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolean idIsOwn) {
-  /** {@link #previousValidUpTo} when there is no previous history. */
+  /** The result of {@link #previousValidUpTo} when there is no previous replication ID. */
   public static final long NO_PREVIOUS = -1;
 
-  /** Maximum number of earlier IDs remembered (L7). */
+  /** Maximum number of earlier replication IDs remembered (law L7). */
   public static final int EARLIER_MAX = 64;
 
   /**
@@ -89,10 +89,12 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * The PSYNC2 rule: whether a replica with the first {@code start} bytes under ID {@code asked}
-   * has a prefix of this stream. On the wire it requests byte {@code start + 1}, and Redis's {@code
-   * second_repl_offset} is {@link #previousValidUpTo} + 1. Does not check that the following bytes
-   * are still available.
+   * Applies the PSYNC2 rule: returns whether a replica's stream is a prefix of this server's
+   * stream. The replica has the first {@code start} bytes under the ID {@code asked}. Does not
+   * check that the following bytes are still available.
+   *
+   * <p>On the wire the replica requests byte {@code start + 1}, and Redis's {@code
+   * second_repl_offset} is {@link #previousValidUpTo} + 1.
    */
   public boolean covers(ReplicationId asked, long start) {
     return start <= validUpTo(asked);
@@ -100,7 +102,8 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
 
   /**
    * Switches to a locally generated ID at {@code offset}. The old ID stays valid only up to that
-   * offset; later bytes under it count as discarded or lost, even if another server has them.
+   * offset. Later bytes under the old ID count as discarded or lost, even if another server has
+   * them.
    */
   public ReplicationHistory fork(ReplicationId newId, long offset) {
     if (isNothing(offset)) {
@@ -109,7 +112,10 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     return new ReplicationHistory(newId, earlierAfterSwitch(offset, newId), true);
   }
 
-  /** Whether the stream is empty and has only a local ID, so that no other server can share it. */
+  /**
+   * Whether the stream is empty and its only replication ID was generated locally. No other server
+   * can share such a history.
+   */
   public boolean isNothing(long end) {
     return idIsOwn && earlier.isEmpty() && end == 0;
   }
@@ -122,8 +128,8 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Switches to the master's ID at {@code offset} and merges in its earlier IDs, so that this
-   * server recognizes the same reconnecting replicas as the master.
+   * Switches to the master's ID at {@code offset} and merges in the master's earlier IDs. This
+   * server then recognizes every replication ID that the master recognizes in a PSYNC.
    */
   public ReplicationHistory adopt(ReplicationHistory masters, long offset) {
     List<Earlier> all = new ArrayList<>(masters.earlier());
@@ -138,9 +144,9 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Rolls back to the divergence point. The shared ID becomes current again, but this server may
-   * not write under it. The IDs of the discarded writes stay valid up to that point, for replicas
-   * that used them.
+   * Rolls back to the divergence point. The replication ID shared with the other server becomes
+   * current again, but this server may not write under that ID. The IDs of the discarded writes
+   * stay valid up to the divergence point, because replicas may still use those IDs.
    */
   public ReplicationHistory backAt(ForkPoint fork) {
     if (!fork.id().equals(id)) {
@@ -161,14 +167,16 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
         all.add(new Earlier(each.id(), Math.min(each.validUpTo(), offset)));
       }
     }
-    // A local ID without writes identifies no data. Keep the ID that the data was written under
-    // first, so that PSYNC uses it even after repeated ID changes.
+    // If nothing was written under the local ID, insert it second. The ID under which the data was
+    // written then stays first, so PSYNC uses that ID even after repeated ID changes.
     int place = isNothingUnderId(offset) ? Math.min(1, all.size()) : 0;
     all.add(place, new Earlier(id, offset));
     return shortened(all);
   }
 
-  /** Trims the list to the maximum, dropping IDs without writes first, then the oldest. */
+  /**
+   * Trims the list to {@link #EARLIER_MAX} IDs. Drops IDs without writes first, then the oldest.
+   */
   private static List<Earlier> shortened(List<Earlier> all) {
     while (all.size() > EARLIER_MAX) {
       int least = all.size() - 1;
@@ -184,8 +192,8 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Returns the ID by which the master knows a stream ending at {@code end}: the previous ID if
-   * nothing has been written under the local ID, otherwise the current ID.
+   * Returns the replication ID to send to a master when this stream ends at {@code end}. If the
+   * current ID was generated locally and has no writes, returns the previous ID.
    */
   public ReplicationId nameOfStream(long end) {
     return isNothingUnderId(end) ? earlier.getFirst().id() : id;

@@ -6,9 +6,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names one history of the stream: 40 lower-case hexadecimal digits, as in PSYNC.
+ * Identifies one history of the replication stream: 40 lower-case hex digits, as in PSYNC.
  *
- * <p>Two servers at the same ID and offset hold the same bytes up to there.
+ * <p>Two servers with the same ID and offset hold the same bytes up to that offset.
  *
  * @param hex the 40 digits
  */
@@ -30,7 +30,7 @@ public record ReplicationId(String hex) {
   }
 
   /**
-   * Parses an ID case-insensitively, as replicas compare it.
+   * Parses an ID, ignoring case as replicas do.
    *
    * @throws IllegalArgumentException if the text is not 40 hexadecimal digits
    */

@@ -6,11 +6,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The threads that are parked, or about to park, waiting for a publish.
+ * The threads that are parked, or about to park, until an event is published.
  *
- * <p>A waiter registers, rechecks its condition and parks; a publisher stores, fences and reads the
- * count. Registering is two atomic writes, so at least one side sees the other. The publisher
- * deregisters each thread that it wakes, so there is one unpark per park. Thread-safe.
+ * <p>A waiter registers, rechecks its condition and parks. A publisher stores its event, issues a
+ * fence and reads the waiter count. Registration uses two atomic writes, so either the waiter sees
+ * the event or the publisher sees the waiter. The publisher deregisters each thread that it wakes,
+ * so there is one unpark per park. Thread-safe.
  */
 final class Sleepers {
   /** Maximum number of parked threads. */
@@ -41,12 +42,12 @@ final class Sleepers {
   }
 
   /**
-   * Wakes all registered threads, ordered after the caller's earlier stores.
+   * Wakes all registered threads, which will see the caller's earlier stores.
    *
    * @return the number of threads woken
    */
   int wakeAll() {
-    // A release store could otherwise be reordered after the following read.
+    // Without the fence, the caller's release store could be reordered after the read below.
     VarHandle.fullFence();
     if (count.get() == 0) {
       return 0;

@@ -1,12 +1,12 @@
 package dev.millrace.backlog;
 
 /**
- * Size limits of the in-memory replication stream that are not configurable. A simulation shrinks
- * them, so that a few writes reach them.
+ * The non-configurable size limits of the in-memory replication stream. A simulation uses smaller
+ * limits, which a few writes can reach.
  *
  * @param blockBytes the unit in which the backlog is mapped and trimmed; a power of two
- * @param backlogBytesMax backlog size at which writers wait for the journal
- * @param ringEvents the capacity of the stream ring; a power of two
+ * @param backlogBytesMax backlog size at which writing clients wait for the AOF to catch up
+ * @param ringEvents the capacity of the {@link StreamRing}; a power of two
  * @param replicaWindowBytes maximum stream bytes passed to a replica's connection at a time
  */
 public record StreamBounds(

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  * executor until published, then read by the consumers.
  */
 public final class StreamEvent {
-  /** The action at the offset. Consumers ignore kinds that do not apply to them. */
+  /**
+   * The action to perform at the event's offset. Consumers ignore kinds that do not apply to them.
+   */
   public enum Kind {
     /** The stream has grown to the offset, which is a command boundary. */
     APPENDED,
@@ -22,15 +24,20 @@ public final class StreamEvent {
     BASE_CUT,
     /** The replication ID changes at the offset; payload: {@link ReplicationHistory}. */
     REPLICATION_ID,
-    /** Fsync up to the offset, then notify the payload. */
+    /** Requests an fsync up to the offset. The payload is notified when the fsync is done. */
     SYNC_REQUEST,
     /** Settings have changed; the payload has them. */
     CONFIGURE,
-    /** A replica was added, removed or changed; the payload is for the feeder. */
+    /**
+     * A replica was added, removed or changed. The payload is for the thread that feeds replicas.
+     */
     REPLICA,
     /** Any other message from the executor to a consumer, defined by its payload. */
     CONTROL,
-    /** The journal in the payload must write up to the offset and release its resources. */
+    /**
+     * Stops the journal given as the payload, which writes up to the offset and releases its
+     * resources.
+     */
     STOP
   }
 
@@ -48,7 +55,7 @@ public final class StreamEvent {
     return offset;
   }
 
-  /** The database a reader of the stream has selected after the bytes up to the offset. */
+  /** The database that is selected in the replication stream at this event's offset. */
   public int selectedDb() {
     return selectedDb;
   }

@@ -12,17 +12,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers published offsets and control events, in order, to the journal and the feeder. The
- * stream bytes themselves stay in the backlog.
+ * Delivers published offsets and control events, in order, to the journal (which writes the AOF)
+ * and the feeder (which wakes the replicas' senders). The stream bytes stay in the backlog.
  *
- * <p>The executor never blocks here (L6). While the ring is full, {@link StreamEvent.Kind#APPENDED}
- * events are coalesced into the newest offset, and control events wait in order in a bounded queue
- * (L7). {@link #flush} publishes pending events and must be called in every iteration of the
- * executor's loop.
+ * <p>The executor never blocks here (law L6). While the ring is full, {@link
+ * StreamEvent.Kind#APPENDED} events are coalesced into the newest offset, and control events wait
+ * in order in a bounded queue (law L7). {@link #flush} publishes pending events and must be called
+ * in every iteration of the executor's loop.
  *
  * <p>Each consumer runs on its own thread and sees every published event. If a consumer throws, the
- * failure is reported and it receives the next event; no bytes are skipped, because it resumes from
- * its own backlog position. A control event wakes every napping consumer ({@link Pace}).
+ * failure is reported and the consumer receives the next event. No bytes are skipped, because each
+ * consumer tracks its own backlog position. A control event wakes every sleeping consumer at once
+ * (see {@link Pace}).
  *
  * <p>Owned by: executor thread, from the first publish on.
  */
@@ -57,7 +58,7 @@ public final class StreamRing implements AutoCloseable {
   }
 
   /**
-   * A ring without consumers.
+   * Creates a ring without consumers.
    *
    * @param capacity number of entries, a power of two
    */
@@ -71,7 +72,7 @@ public final class StreamRing implements AutoCloseable {
   /**
    * Adds a consumer that runs on a thread with the given name. Call before {@link #start}.
    *
-   * @return the consumer's pacing; by default it is woken for every event
+   * @return the consumer's wake-up settings; by default the consumer is woken for every event
    */
   public Pace addConsumer(String threadName, EventHandler<StreamEvent> handler) {
     Check.that(!started, "a consumer was added to a running ring");
@@ -95,7 +96,7 @@ public final class StreamRing implements AutoCloseable {
     return poller;
   }
 
-  /** Restarts at {@code offset}, which may be lower. The ring must be drained. */
+  /** Restarts at {@code offset}, which may be below the last offset. The ring must be drained. */
   public void restartAt(long offset) {
     Check.that(
         waitingControls.isEmpty() && waitingAppended == NOTHING && isDrained(),
@@ -151,7 +152,7 @@ public final class StreamRing implements AutoCloseable {
     }
     checkOffset(offset);
     if (waitingAppended != NOTHING) {
-      // The control event's offset is at or after the pending appended offset, so it supersedes it.
+      // Drop the pending APPENDED event, because the control event's offset is at least as high.
       coalesced++;
       waitingAppended = NOTHING;
     }
@@ -179,7 +180,10 @@ public final class StreamRing implements AutoCloseable {
     return waitingControls.isEmpty() && waitingAppended == NOTHING;
   }
 
-  /** Whether another control event would be accepted. If not, stop accepting requests. */
+  /**
+   * Whether another control event would be accepted. If not, the caller must stop accepting
+   * requests.
+   */
   public boolean hasRoom() {
     return waitingControls.size() < WAITING_CONTROLS_MAX;
   }
@@ -191,7 +195,7 @@ public final class StreamRing implements AutoCloseable {
         && ring.getMinimumGatingSequence() >= ring.getCursor();
   }
 
-  /** Control events waiting for room. */
+  /** Returns the number of control events that are queued because the ring is full. */
   public int waitingControls() {
     return waitingControls.size();
   }
@@ -220,7 +224,7 @@ public final class StreamRing implements AutoCloseable {
     }
     boolean interrupted = false;
     for (Consumer consumer : consumers) {
-      // A thread that was not yet running misses the halt, so repeat it.
+      // Call halt() repeatedly, because a thread that is not running yet misses the call.
       long patience = JOIN_MILLIS_MAX;
       while (consumer.thread.isAlive() && patience > 0) {
         try {
@@ -240,8 +244,7 @@ public final class StreamRing implements AutoCloseable {
 
   private void enter(StreamEvent.Kind kind, long offset, int db, @Nullable Object payload) {
     long sequence = ring.next();
-    // Nothing may throw between next() and publish(): a claimed entry never published stops the
-    // ring.
+    // Nothing may throw between next() and publish(), because an unpublished entry blocks the ring.
     ring.get(sequence).set(kind, offset, db, payload);
     ring.publish(sequence);
     if (kind != StreamEvent.Kind.APPENDED) {

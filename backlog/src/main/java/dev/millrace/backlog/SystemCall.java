@@ -46,12 +46,12 @@ public record SystemCall(MethodHandle function, boolean returnsInt) {
           ValueLayout.JAVA_LONG);
   private static final long DESCRIPTION_BYTES_MAX = 256;
 
-  /** A function that returns an {@code int}. */
+  /** Binds a libc function that returns an {@code int}. */
   public static SystemCall returningInt(String name) {
     return new SystemCall(bind(name), true);
   }
 
-  /** A function that returns a {@code long}, a size or an address. */
+  /** Binds a libc function that returns a {@code long}, a size or an address. */
   public static SystemCall returningLong(String name) {
     return new SystemCall(bind(name), false);
   }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives a server exclusive ownership of an AOF directory by locking the sibling file {@code
  * ‹directory›.lock}. The kernel releases the lock when the process exits, so a file left by a
- * killed server is harmless.
+ * killed server is harmless. The file contains:
  *
  * <pre>
  *   process 4711, port 6379, host db1     the owner, for error messages
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The file is outside the directory because an AOF may be replaced by renaming its directory.
  * The owner deletes the file before unlocking it, so another process may end up locking an unlinked
- * file. It detects this by reading its token back through the path, and retries.
+ * file. To detect this, a process reads its token back through the path, and retries on a mismatch.
  *
  * <p>Thread-safe.
  */
@@ -77,7 +77,8 @@ public final class DirectoryLock implements AutoCloseable {
       boolean ending = false;
       while (!lock.isTaken()) {
         String[] found = read(lock.path).split("\n", -1);
-        // An owner deletes the file just before unlocking, so keep the last state if it is missing.
+        // If the file is missing, keep the last known state: an owner deletes the file just before
+        // unlocking.
         ending = found.length > 2 ? found[2].equals(ENDING) : ending;
         long wait = ending ? patience.toNanos() : Math.min(patience.toNanos(), GRACE_NANOS);
         if (environment.nanoTime() - started >= wait) {
@@ -163,7 +164,7 @@ public final class DirectoryLock implements AutoCloseable {
       try {
         held.write(text(ending));
       } catch (IOException e) {
-        // The lock is valid without the text.
+        // The lock stays valid even if the owner description cannot be written.
         LOG.debug("Cannot write the owner to lock file {}: {}", path, e.toString());
       }
     }

@@ -2,7 +2,7 @@ package dev.millrace.aof.files;
 
 import java.io.IOException;
 
-/** A change on disk that can be repeated after it has thrown {@code DiskFullException}. */
+/** A disk operation that can be retried after it has thrown {@code DiskFullException}. */
 @FunctionalInterface
 public interface DiskStep {
   void run() throws IOException;

@@ -127,7 +127,10 @@ public final class FileSegmentFile implements SegmentFile {
     }
   }
 
-  /** The fallback of {@link #map} after mmap failed with {@code unmapped}: reads into the arena. */
+  /**
+   * Reads the file into the arena, as the fallback of {@link #map}. Rethrows the mmap failure,
+   * {@code unmapped}, if the file is too short.
+   */
   public MemorySegment copied(Arena arena, long bytes, IOException unmapped) throws IOException {
     MemorySegment copy = arena.allocate(bytes);
     for (long at = 0; at < bytes; at += COPIED_BYTES) {
@@ -219,7 +222,7 @@ public final class FileSegmentFile implements SegmentFile {
       throw new IOException(path + " is closed");
     }
     if (channel.equals(broken)) {
-      // This fails, as intended, if the segment was deleted while it was being sent.
+      // Reopening fails, as intended, if the segment was deleted while it was being sent.
       OpenOption[] again =
           Arrays.stream(options)
               .filter(o -> o != StandardOpenOption.CREATE_NEW)

@@ -25,8 +25,9 @@ public final class FileSegmentStore implements SegmentStore {
   private boolean isNameVolatile;
 
   /**
-   * Opens the directory, whose parent must exist. It is created when it is missing, now or later: a
-   * server whose AOF directory or whole {@code dir} was removed writes a new one.
+   * Opens the directory, whose parent must exist. The directory is created whenever it is missing,
+   * even later on. A running server can thus write a new AOF after its AOF directory or its whole
+   * {@code dir} was removed.
    */
   public FileSegmentStore(Path directory) throws IOException {
     this(directory, true);
@@ -40,7 +41,7 @@ public final class FileSegmentStore implements SegmentStore {
       throw new NoSuchFileException(directory.toString());
     }
     if (mayCreate && parent != null && isEmptyDirectory(directory)) {
-      // The process that created it may have crashed before fsyncing the parent.
+      // The process that created the directory may have crashed before fsyncing the parent.
       syncDirectory(parent);
     }
     requireDirectory();
@@ -78,7 +79,7 @@ public final class FileSegmentStore implements SegmentStore {
     }
   }
 
-  /** A store over a directory that must exist; creates nothing. For the tools. */
+  /** Opens an existing directory and never creates it. For the command-line tools. */
   public static FileSegmentStore existing(Path directory) throws IOException {
     return new FileSegmentStore(directory, false);
   }

@@ -30,7 +30,7 @@ public final class FileTrouble {
 
   private FileTrouble() {}
 
-  /** Returns the path and the cause. Errors without a path keep their own message. */
+  /** Formats a failure as "path: cause". Errors without a path keep their own message. */
   public static String of(Throwable failure) {
     String file = failure instanceof FileSystemException known ? known.getFile() : null;
     return file == null ? cause(failure) : file + ": " + cause(failure);

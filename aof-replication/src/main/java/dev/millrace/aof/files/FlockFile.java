@@ -7,8 +7,8 @@ import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 
 /**
- * A file locked by flock(2). Java's own locks are those of fcntl(2), which a process loses when it
- * closes any descriptor of the file.
+ * A file locked with flock(2). Java's file locks are unsuitable: they use fcntl(2), so a process
+ * loses the lock when it closes any descriptor of the file.
  */
 final class FlockFile implements LockFile {
   private static final int O_RDWR = 2;

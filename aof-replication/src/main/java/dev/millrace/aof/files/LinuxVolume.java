@@ -4,11 +4,14 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The file systems of this machine. */
+/** The {@link Volume} implementation for real Linux file systems. */
 enum LinuxVolume implements Volume {
   INSTANCE;
 
-  /** Some network file systems refuse this. As in Redis, that counts as success. */
+  /**
+   * Fsyncs a directory. Some network file systems do not support this, which counts as success, as
+   * in Redis.
+   */
   @Override
   public void syncDirectory(Path directory) throws IOException {
     int descriptor = Descriptors.openToRead(directory);
@@ -19,7 +22,10 @@ enum LinuxVolume implements Volume {
     }
   }
 
-  /** Avoids {@code FileStore}, which searches the mounts and so fails in a chroot. */
+  /**
+   * Returns the free space without using {@code FileStore}, which searches the mount table and
+   * fails in a chroot.
+   */
   @Override
   public long usableBytes(Path path) {
     File file = path.toFile();

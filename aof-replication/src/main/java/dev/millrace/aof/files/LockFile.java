@@ -4,7 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 
 /**
- * An open file that exists to be locked. Owned by: its {@link DirectoryLock} or {@link
+ * An open file that is used as an inter-process lock. Owned by: its {@link DirectoryLock} or {@link
  * TemporaryFile}.
  */
 public interface LockFile extends Closeable {

@@ -13,7 +13,8 @@ import org.slf4j.LoggerFactory;
 public final class ScratchFile {
   private static final Logger LOG = LoggerFactory.getLogger(ScratchFile.class);
 
-  // Below this a volume counts as full: creating a file might succeed, but writing would not.
+  // With less free space than this, a volume counts as full: creating a file might succeed, but
+  // writing would not.
   private static final long ROOM_BYTES_MIN = 16L << 20;
 
   private ScratchFile() {}
@@ -61,7 +62,7 @@ public final class ScratchFile {
     try {
       file = opener.open(path);
       Files.delete(path);
-      // Otherwise a power cut could bring the file back, and startup would not delete it.
+      // Fsync the deletion, or a power cut could bring back a file that startup never cleans up.
       FileSegmentStore.syncDirectory(directory);
       return file;
     } catch (IOException e) {

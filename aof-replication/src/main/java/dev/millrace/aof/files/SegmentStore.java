@@ -27,7 +27,7 @@ public interface SegmentStore {
   /** Opens an existing file for reading and writing. */
   SegmentFile open(String name) throws IOException;
 
-  /** Opens an existing file for reading. It stays readable when its name is deleted meanwhile. */
+  /** Opens an existing file for reading. The handle stays readable if the file is later deleted. */
   SegmentFile openToRead(String name) throws IOException;
 
   /** Renames atomically, replacing any existing file {@code to}. */

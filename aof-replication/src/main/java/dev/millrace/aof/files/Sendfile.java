@@ -18,8 +18,8 @@ import java.lang.foreign.ValueLayout;
  * <p>Owned by: no thread; each call uses the given descriptors and may block up to its timeout.
  */
 public final class Sendfile {
-  // A non-preemptive kernel occupies the core for the whole call, so keep each call to tens of
-  // microseconds.
+  // Maximum bytes per sendfile call, which then takes tens of microseconds. A non-preemptive kernel
+  // occupies the core for the whole call.
   private static final long MOST_BYTES = 128 << 10;
   private static final short POLLOUT = 4;
   private static final int MSG_NOSIGNAL = 0x4000;
@@ -37,8 +37,9 @@ public final class Sendfile {
    * @param socket descriptor of a stream socket, blocking or not
    * @param file descriptor of a file open for reading; its own position is not moved
    * @param timeoutMillis after this time the call no longer waits for a full socket; 0 tries once
-   * @return the bytes sent: fewer than asked, perhaps 0, only when that time has passed
-   * @throws EOFException when the file ends before {@code position + bytes}, at once
+   * @return the number of bytes sent, which is less than requested (possibly 0) only after a
+   *     timeout
+   * @throws EOFException without waiting, if the file ends before {@code position + bytes}
    * @throws IOException when the peer is gone (EPIPE, ECONNRESET) or the file cannot be read
    */
   public static long transfer(int socket, int file, long position, long bytes, int timeoutMillis)
@@ -85,7 +86,10 @@ public final class Sendfile {
     }
   }
 
-  /** Returns false on timeout. A socket error counts as writable, so that sendfile reports it. */
+  /**
+   * Waits until the socket is writable; returns false on timeout. A socket error counts as
+   * writable, so that sendfile reports the error.
+   */
   private static boolean awaitWritable(Arena arena, int socket, long deadline) throws IOException {
     // struct pollfd { int fd; short events; short revents; }
     MemorySegment pollfd = arena.allocate(8, 4);
@@ -106,7 +110,7 @@ public final class Sendfile {
     }
   }
 
-  /** A second descriptor of the same socket, for a transfer that outlives the channel's own. */
+  /** Duplicates a socket's descriptor, so that a transfer can outlive the original descriptor. */
   public static int duplicate(int descriptor) throws IOException {
     return Descriptors.duplicate(descriptor);
   }

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Marks a temporary file as in use, so that a server that starts in the same directory can tell it
- * from one that a killed process left behind. The mark is an flock(2): unlike a process ID it means
- * the same in every container, and it ends with its process.
+ * Marks a temporary file as in use by locking it with flock(2). Another server that starts in the
+ * same directory can then tell the file from the leftovers of a killed process. Unlike a process
+ * ID, the lock works across containers and disappears when its process exits.
  *
  * <p>Owned by: the thread that writes the file.
  */

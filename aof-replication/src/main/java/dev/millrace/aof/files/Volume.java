@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The file operations that Millrace does without {@code java.nio.file}. A simulated {@link
- * java.nio.file.FileSystem} implements this interface too, so a path alone decides which disk is
- * used. Any thread.
+ * The file operations for which Millrace bypasses {@code java.nio.file}. A simulated {@link
+ * java.nio.file.FileSystem} implements this interface too, so the path determines whether the real
+ * or the simulated disk is used. Any thread.
  */
 public interface Volume {
   /** The volume that holds a path. */

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a restart recovers from, in the file format of Redis 7, so that a stock redis-server can
- * open the directory: one line for each file,
+ * The list of files that a restart loads. It uses the file format of Redis 7, so that a stock
+ * redis-server can open the directory. There is one line per file:
  *
  * <pre>
  *   file base-4096.rdb seq 2 type b
@@ -19,28 +19,33 @@ import org.jspecify.annotations.Nullable;
  *   file stream-00000000000067112960.aof seq 8 type i
  * </pre>
  *
- * <p>At most one base; then the segments from it on, their sequence numbers strictly rising. Older
- * segments kept for replicas are not listed. Immutable.
+ * <p>At most one base comes first, followed by the segments after that base, with strictly
+ * increasing sequence numbers. Older segments kept for replicas are not listed. Immutable.
  *
- * @param base the base, null while there is none
- * @param baseSequence the base's sequence number, 0 without one
+ * @param base the base snapshot, or null if there is none
+ * @param baseSequence the base's sequence number, 0 without a base
  * @param segments the segments in order of offset
- * @param misread the newest segment from the base on that a stock server would apply to the wrong
- *     database, see {@code StockBarrier}; or {@link #NOT_MISREAD}
+ * @param misread start offset of the newest segment after the base that stock Redis would apply to
+ *     the wrong database (see {@code StockBarrier}), or {@link #NOT_MISREAD}
  */
 public record Manifest(
     @Nullable BaseName base, long baseSequence, List<Entry> segments, long misread) {
 
-  /** A stock server would apply every segment to the right database. */
+  /**
+   * The value of {@code misread} when stock Redis would apply every segment to the right database.
+   */
   public static final long NOT_MISREAD = -1;
 
-  // A stock server refuses a file name that is a path, and prints the line. Millrace has always
-  // skipped lines of type h.
+  // Prefix of a line that makes stock Redis refuse the manifest: Redis rejects a file name with a
+  // slash, and prints the line. All Millrace releases accept the line, because it has type h.
   private static final String BARRIER = "file start-and-stop-Millrace-first/";
   private static final String BARRIER_END = " seq 1 type h";
   private static final String MISREAD = BARRIER + "no-SELECT-at-";
 
-  /** Makes a stock server refuse a manifest that does not list all segments. */
+  /**
+   * A line that makes stock Redis refuse the manifest. It is added while some segments are not
+   * listed yet.
+   */
   public static final String UNLISTED_LINE = BARRIER + "unlisted-segments" + BARRIER_END + "\n";
 
   /**
@@ -58,7 +63,7 @@ public record Manifest(
     misread = base != null && misread < base.offset() ? NOT_MISREAD : misread;
   }
 
-  /** Creates a manifest without a barrier, which a stock server can load. */
+  /** Creates a manifest that stock Redis can load. */
   public Manifest(@Nullable BaseName base, long baseSequence, List<Entry> segments) {
     this(base, baseSequence, segments, NOT_MISREAD);
   }
@@ -194,7 +199,10 @@ public record Manifest(
     return new Manifest(base, baseSequence, segments, misread);
   }
 
-  /** A barrier is appended without an fsync, so a power cut can leave any part of it. */
+  /**
+   * Removes a torn {@code StockBarrier} line from the end. Such lines are not fsynced, so a power
+   * cut can leave a partial one.
+   */
   private static String withoutTornBarrier(String text) {
     int end = text.indexOf(0) < 0 ? text.length() : text.indexOf(0);
     int start = text.lastIndexOf('\n', end - 1) + 1;
@@ -217,13 +225,14 @@ public record Manifest(
     }
     Manifest manifest = parse(text);
     if (manifest.segments().isEmpty()) {
-      // Millrace always lists a segment. Accepting an empty file would make the base look unlisted.
+      // Millrace always lists at least one segment. If an empty manifest were accepted, the base
+      // would look like an unlisted leftover.
       throw new IllegalArgumentException("it lists no segment");
     }
     return manifest;
   }
 
-  /** Whether the file has exactly this text. */
+  /** Whether the manifest file on disk matches this manifest exactly. */
   public boolean isStoredIn(SegmentStore store, String logName) throws IOException {
     return format().equals(textIn(store, logName));
   }
@@ -260,7 +269,7 @@ public record Manifest(
     store.syncDirectory();
   }
 
-  /** Steps 1 and 2; returns the name of the file. */
+  /** Writes this manifest to a temporary file, fsyncs it, and returns the file's name. */
   public String writeTemporary(SegmentStore store, String logName) throws IOException {
     String temporary = temporaryName(logName);
     store.delete(temporary);

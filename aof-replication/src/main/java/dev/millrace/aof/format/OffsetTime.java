@@ -5,7 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The time by which the stream had been written up to a command or transaction boundary.
+ * A stream offset and the time by which it had been written. The offset is a command or transaction
+ * boundary.
  *
  * @param millis wall-clock milliseconds
  */

@@ -29,7 +29,7 @@ public record SegmentName(long startOffset) implements Comparable<SegmentName> {
     return PREFIX + paddedOffset(startOffset, DIGITS) + SUFFIX;
   }
 
-  /** The name of its file once it is compressed. */
+  /** The segment's file name after compression. */
   public String compressedFileName() {
     return fileName() + COMPRESSED_SUFFIX;
   }

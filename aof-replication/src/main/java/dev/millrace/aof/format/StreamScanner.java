@@ -15,7 +15,8 @@ public interface StreamScanner {
   long wholeUnitsEnd(MemorySegment bytes);
 
   /**
-   * Where the command that begins at {@code from} ends; -1 if it is incomplete or not a command.
+   * Returns the end position of the command at {@code from}, or -1 if the command is incomplete or
+   * invalid.
    */
   long commandEnd(MemorySegment bytes, long from);
 }

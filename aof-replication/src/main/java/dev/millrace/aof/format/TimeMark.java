@@ -1,8 +1,8 @@
 package dev.millrace.aof.format;
 
 /**
- * At {@code millis} the replication stream ended at {@code offset}: the bytes before it had been
- * written, and those after it had not.
+ * Maps a time to a replication offset: at {@code millis}, exactly the bytes before {@code offset}
+ * had been written.
  *
  * @param millis Unix time in milliseconds
  */

@@ -4,15 +4,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary of consecutive {@link TimeMark}s, which serves most lookups without reading them.
+ * A summary of consecutive {@link TimeMark}s, so that most lookups need not read the marks.
  *
- * @param dense whether the marks date every write in the span to the second
+ * @param dense whether the time of every write in the span is known to about a second
  */
 public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
-  /** The maximum gap between two marks that still dates the writes between them to the second. */
+  /**
+   * The largest gap between two timestamps for which the time of the writes in between counts as
+   * known (to about a second).
+   */
   public static final long KNOWN_MILLIS = 1250;
 
-  /** Summarizes marks that are in order; null if there are none. */
+  /** Summarizes a sorted list of {@link TimeMark}s. Returns null if the list is empty. */
   public static @Nullable TimeSpan of(List<TimeMark> marks) {
     boolean dense = true;
     for (int i = 1; i < marks.size(); i++) {
@@ -21,7 +24,10 @@ public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
     return marks.isEmpty() ? null : new TimeSpan(marks.getFirst(), marks.getLast(), dense);
   }
 
-  /** Whether the time of every write between two consecutive marks is known. */
+  /**
+   * Whether the time of every write between two consecutive {@link TimeMark}s is known to about a
+   * second.
+   */
   public static boolean areClose(TimeMark before, TimeMark next) {
     return before.offset() == next.offset() || next.millis() - before.millis() <= KNOWN_MILLIS;
   }

@@ -2,8 +2,8 @@ package dev.millrace.aof.integrity;
 
 /**
  * Thrown when a stock redis-server has appended annotations to the AOF ({@code
- * aof-timestamp-enabled}), which are not part of a replication stream (L1). The files are intact
- * and can be loaded as a stock AOF.
+ * aof-timestamp-enabled}), which are not part of a replication stream (law L1). The files are
+ * intact and can be loaded as a stock AOF.
  */
 public final class AnnotatedLogException extends LogDamagedException {
   private static final long serialVersionUID = 1L;

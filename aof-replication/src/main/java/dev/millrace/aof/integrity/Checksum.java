@@ -31,7 +31,9 @@ public record Checksum(long from, long to, int crc32c) {
     return new Checksum(from, to, (int) crc.getValue());
   }
 
-  /** Whether these bytes are intact in a segment that starts at offset {@code start}. */
+  /**
+   * Whether this checksum matches its range in a segment file that starts at offset {@code start}.
+   */
   public boolean matches(SegmentFile file, long start) throws IOException {
     return Checksums.crc32c(file, from - start, to - from) == crc32c;
   }

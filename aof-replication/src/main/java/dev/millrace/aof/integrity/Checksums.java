@@ -19,7 +19,7 @@ public final class Checksums {
   // CRC32C's polynomial without its highest term; the highest bit stands for x^0.
   private static final int POLYNOMIAL = 0x82F63B78;
 
-  /** x^(8 · 2^i): the factor that shifts a checksum past 2^i following bytes. */
+  /** Lookup table: entry i is x^(8 · 2^i), the factor that advances a checksum over 2^i bytes. */
   private static final int[] FOLLOWED_BY = new int[Long.SIZE - 1];
 
   static {

@@ -13,10 +13,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The commands that a start has loaded although a power cut may have corrupted them ({@code
- * TailCheck.doubtful}). Those of one start are in a file {@code doubt-<first offset>}, one offset
- * per line. It stays until the AOF is truncated before them or replaced by a full sync, or until
- * the operator deletes it. A new base resolves nothing, because it holds the same values.
+ * Tracks suspect commands, which were loaded at startup although a power cut may have corrupted
+ * them ({@code TailCheck.doubtful}). Each startup lists its suspect commands in a marker file,
+ * {@code doubt-<first offset>}, one offset per line.
+ *
+ * <p>The file stays until a truncation removes the commands, a full sync replaces the AOF, or the
+ * operator deletes the file. A new base snapshot does not remove the file, because the snapshot
+ * holds the same suspect values.
  *
  * <p>Stateless; any thread that may do I/O.
  */
@@ -29,7 +32,7 @@ public final class Doubts {
     return PREFIX + firstOffset;
   }
 
-  /** Their offsets, in order. */
+  /** Returns the sorted offsets of all possibly corrupt commands. */
   public static List<Long> in(SegmentStore store) throws IOException {
     return byFirstOffset(store).values().stream()
         .flatMap(List::stream)
@@ -38,7 +41,7 @@ public final class Doubts {
         .toList();
   }
 
-  /** The offsets in each file. */
+  /** Returns the offsets listed in each marker file, keyed by the file's first offset. */
   public static SortedMap<Long, List<Long>> byFirstOffset(SegmentStore store) throws IOException {
     SortedMap<Long, List<Long>> files = new TreeMap<>();
     for (String name : store.list()) {
@@ -66,7 +69,7 @@ public final class Doubts {
     }
   }
 
-  /** Records these offsets, which are in order, if there are any. */
+  /** Writes a marker file with the given sorted offsets. Does nothing if the list is empty. */
   public static void mark(SegmentStore store, List<Long> offsets) throws IOException {
     if (offsets.isEmpty()) {
       return;
@@ -81,7 +84,10 @@ public final class Doubts {
     store.syncDirectory();
   }
 
-  /** The AOF no longer has the commands from {@code end} on. */
+  /**
+   * Removes the offsets at or after {@code end} from the marker files. Call when the AOF is
+   * truncated or replaced.
+   */
   public static void forgetFrom(SegmentStore store, long end) throws IOException {
     for (List<Long> offsets : byFirstOffset(store).values()) {
       if (offsets.getFirst() >= end) {
@@ -92,7 +98,7 @@ public final class Doubts {
     }
   }
 
-  /** What the operator needs to know of one file. */
+  /** Returns the operator's warning for the possibly corrupt commands in one marker file. */
   public static String describe(SegmentStore store, List<Long> offsets) {
     long first = offsets.getFirst();
     String which =

@@ -8,18 +8,24 @@ import java.util.HexFormat;
 import java.util.OptionalInt;
 
 /**
- * The {@code PING crc32c:<8 hex digits>} that precedes each long command of the replication stream,
- * with that command's checksum (decision 0054). A sector that a power cut has lost reads as zeros,
- * and inside a value those are valid RESP. A shorter command cannot hide a whole sector.
+ * An in-stream checksum: the command {@code PING crc32c:<8 hex digits>}, which precedes each long
+ * command in the replication stream (decision 0054).
+ *
+ * <p>A disk sector lost in a power cut reads as zeros, and zeros inside a value are valid RESP, so
+ * only a checksum reveals the loss. Short commands need no checksum, because their values cannot
+ * contain a whole sector.
  *
  * <p>Stateless; any thread.
  */
 public final class Proof {
 
-  /** The least that a disk writes as a whole. Only longer commands need a proof. */
+  /**
+   * The smallest unit that a disk writes atomically. Only commands longer than this need a
+   * checksum.
+   */
   public static final int SECTOR_BYTES = 512;
 
-  /** How the argument of the {@code PING} begins. */
+  /** The prefix of the {@code PING} argument that carries the checksum. */
   public static final String TAG = "crc32c:";
 
   private static final int DIGITS = 8;
@@ -27,24 +33,24 @@ public final class Proof {
   private static final byte[] BLANK =
       (HEAD + "0".repeat(DIGITS) + "\r\n").getBytes(StandardCharsets.US_ASCII);
 
-  /** The length of every proof. */
+  /** The fixed length of the encoded checksum {@code PING}. */
   public static final int BYTES = BLANK.length;
 
   private Proof() {}
 
-  /** A buffer for {@link #fill}. */
+  /** Returns a checksum {@code PING} with all digits zero, to be completed by {@link #fill}. */
   public static byte[] blank() {
     return BLANK.clone();
   }
 
-  /** Makes a {@link #blank} the proof of a command with this checksum. */
+  /** Writes a checksum into a buffer returned by {@link #blank}. */
   public static void fill(byte[] proof, int crc32c) {
     for (int i = 0; i < DIGITS; i++) {
       proof[HEAD.length() + i] = (byte) Character.forDigit(crc32c >>> (28 - 4 * i) & 0xf, 16);
     }
   }
 
-  /** The checksum in a command; empty if it is not a proof. */
+  /** Extracts the value from a checksum {@code PING}. Returns empty for any other command. */
   public static OptionalInt checksumIn(MemorySegment command) {
     if (command.byteSize() != BYTES) {
       return OptionalInt.empty();

@@ -1,7 +1,4 @@
-/**
- * The checksums that prove bytes of an AOF intact, and the reports of bytes that are corrupt or in
- * doubt.
- */
+/** Checksums for verifying an AOF, and reports of confirmed or suspected corruption. */
 @NullMarked
 package dev.millrace.aof.integrity;
 

@@ -6,16 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Merges consecutive checkpoints, more aggressively the older they are. Write times stay accurate
- * to 1/{@value #PARTS} of their age. Corruption can be located to within 1/{@value #PARTS} of the
- * AOF, or one original checkpoint interval if that is larger. Pure functions.
+ * Merges consecutive checkpoints, more aggressively the older they are. Afterwards, the error in a
+ * write's timestamp is at most 1/{@value #PARTS} of the write's age. Corruption can be located to
+ * within 1/{@value #PARTS} of the AOF, or one original checkpoint interval if that is larger. Pure
+ * functions.
  */
 final class CheckpointThinning {
   private static final long PARTS = 256;
 
   private CheckpointThinning() {}
 
-  /** The same records in the same order, with fewer checkpoints. */
+  /**
+   * Returns the records in their original order, with adjacent checkpoints merged where possible.
+   */
   static List<LedgerRecord> of(List<LedgerRecord> records) {
     LedgerRecord.Checkpoint oldest = null;
     LedgerRecord.Checkpoint newest = null;
@@ -32,7 +35,8 @@ final class CheckpointThinning {
     List<LedgerRecord> kept = new ArrayList<>(records.size());
     LedgerRecord.Checkpoint last = null;
     int lastIndex = 0;
-    // Time of the second-to-last checkpoint; all bytes of the last one were written after it.
+    // Time of the checkpoint before "last". All bytes that "last" covers were written after this
+    // time.
     long since = oldest.millis();
     for (LedgerRecord record : records) {
       if (record instanceof LedgerRecord.Checkpoint next) {

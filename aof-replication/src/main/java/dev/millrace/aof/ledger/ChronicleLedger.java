@@ -14,19 +14,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ledger stored in Chronicle Queue as {@link LedgerFiles generations}. A new, compacted
- * generation begins at each startup and after many records, so that disk usage, heap usage and
- * startup time do not grow with the AOF's age.
+ * A {@link Ledger} stored in Chronicle Queue as a series of {@link LedgerFiles generations}. A new,
+ * compacted generation begins at each startup and after many records, so that disk usage, heap
+ * usage and startup time do not grow with the AOF's age.
  *
- * <p>One thread does all I/O and other threads only enqueue, so they block only to read ({@link
- * #records}) or fsync ({@link #sync}). The queue is bounded: when full it drops checkpoints, which
- * only makes recovery less precise. Nothing is written on a nearly full disk, because a write to a
- * mapped page without backing space fails; files with invalidated records are moved aside instead.
+ * <p>One thread does all I/O. Other threads enqueue records, and block only to read ({@link
+ * #records}) or fsync ({@link #sync}). A full queue drops checkpoints, which only makes recovery
+ * less precise.
  *
- * <p>All live records are also in memory, so if the files are deleted, truncated or corrupted, the
- * next generation restores them. If that cannot be written either, the AOF continues without a
- * ledger and retries periodically. The stale files are moved aside so that recovery does not trust
- * them.
+ * <p>Nothing is written on a nearly full disk, because a write to a mapped page fails without disk
+ * space. If the files then contain invalidated records, the directory is renamed to {@code
+ * ledger.old}.
+ *
+ * <p>All live records are also in memory, so the next generation restores them if the files are
+ * deleted, truncated or corrupted. If that generation cannot be written either, the AOF continues
+ * without a ledger and retries periodically. The stale directory is again renamed, so that recovery
+ * does not trust it.
  *
  * <p>Owned by: ledger thread; the queue is guarded by the monitor.
  */
@@ -64,7 +67,8 @@ public final class ChronicleLedger implements Ledger {
   private long taken;
   private long synced;
   private long syncRequested;
-  // The files must be fsynced up to this record count, or else moved aside as stale.
+  // This many records must be fsynced. If that is impossible, the stale ledger is renamed to
+  // ledger.old.
   private long requiredUpTo;
   private boolean suspended;
   private boolean closing;
@@ -188,7 +192,7 @@ public final class ChronicleLedger implements Ledger {
     }
   }
 
-  /** Reads the existing generations; returns whether there were any. */
+  /** Reads every existing {@link LedgerGeneration}. Returns false if there are none. */
   private boolean read() {
     List<Path> generations = List.of();
     IOException failure = null;
@@ -199,7 +203,7 @@ public final class ChronicleLedger implements Ledger {
       }
     } catch (IOException | RuntimeException | Error e) {
       failure = e instanceof IOException io ? io : new IOException(e);
-      // Discard the partial result: the unread records may have invalidated it.
+      // Discard the records read so far, because an unread record may invalidate them.
       known = new LedgerDigest();
     }
     synchronized (this) {
@@ -226,7 +230,10 @@ public final class ChronicleLedger implements Ledger {
             || waiting.stream().anyMatch(LedgerRecord.Checkpoint.class::isInstance));
   }
 
-  /** Writes one generation until it is full; returns false if the ledger was closed. */
+  /**
+   * Creates a {@link LedgerGeneration} and writes records until it is full. Returns false if the
+   * ledger was closed.
+   */
   private boolean writeGeneration() throws IOException {
     try (LedgerGeneration current = nextGeneration()) {
       while (current.count() < GENERATION_RECORDS_MAX && !isSuspended()) {
@@ -239,13 +246,17 @@ public final class ChronicleLedger implements Ledger {
     }
   }
 
-  /** Starts a generation with all live records, and deletes the older generations. */
+  /**
+   * Starts a new {@link LedgerGeneration} with a copy of all live records, and deletes the older
+   * generations.
+   */
   private LedgerGeneration nextGeneration() throws IOException {
     if (!awaitRoom()) {
       throw new IOException("closed while waiting for disk space for the ledger");
     }
     synchronized (this) {
-      // Include the records queued during an outage; from now on, syncs block again.
+      // Include the records that were queued while the ledger was unwritable. From now on, sync()
+      // waits for the fsync again.
       take();
       suspended = false;
     }
@@ -309,7 +320,9 @@ public final class ChronicleLedger implements Ledger {
     }
   }
 
-  /** Drains the queue into the in-memory digest, which survives a loss of the files. */
+  /**
+   * Drains the queue into the in-memory {@link LedgerDigest}, from which lost files can be rebuilt.
+   */
   private synchronized List<LedgerRecord> take() {
     List<LedgerRecord> batch = new ArrayList<>(waiting);
     waiting.clear();
@@ -331,8 +344,8 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Handles a write failure. The first retry is in place, the second moves the old files aside, and
-   * later retries are delayed.
+   * Prepares a retry after a write failure. The first retry reuses the ledger directory. The second
+   * renames that directory to {@code ledger.old} first. Later retries are also delayed.
    *
    * @return false if the ledger is closed
    */
@@ -387,8 +400,9 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Waits for free disk space; returns false if the ledger is closed first. If a required sync is
-   * pending, moves the stale files aside, and a new generation must then be started.
+   * Waits for free disk space; returns false if the ledger is closed first. If a {@link #sync} call
+   * is waiting, renames the stale ledger to {@code ledger.old}. The caller must then start a new
+   * {@link LedgerGeneration}.
    */
   private boolean awaitRoom() throws IOException {
     while (true) {

@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The records of a generation in a Chronicle Queue. Owned by: ledger thread. */
+/**
+ * Stores the records of one {@link LedgerGeneration} in a Chronicle Queue. Owned by: ledger thread.
+ */
 final class ChronicleRecords implements RecordQueue {
   static final Format FORMAT =
       new Format() {
@@ -35,10 +37,10 @@ final class ChronicleRecords implements RecordQueue {
 
   private static final Logger LOG = LoggerFactory.getLogger(ChronicleRecords.class);
 
-  // Chronicle maps its file in blocks of this size, and the file grows by as much.
+  // Chronicle maps and extends its file in blocks of this size.
   private static final long BLOCK_BYTES = 1L << 20;
 
-  // Chronicle's two files, and the sizes that it first maps.
+  // The names and initial sizes of Chronicle's two files.
   private static final String METADATA = "metadata.cq4t";
   private static final int METADATA_BYTES = 128 << 10;
   private static final String RECORDS = "19700101F.cq4";
@@ -69,10 +71,10 @@ final class ChronicleRecords implements RecordQueue {
   }
 
   /**
-   * Triggers Chronicle's one-time shutdown hook registration. During JVM shutdown the registration
-   * throws, but only on the first attempt. Absorbing that failure here keeps it from hitting a
-   * ledger read, which would look like corruption, or an open, which would lose the AOF's final
-   * records.
+   * Makes Chronicle register its shutdown hook now. If the JVM is already shutting down, the first
+   * attempt to register throws, and this method absorbs that exception. During a ledger read, the
+   * exception would look like corruption. While the ledger is being opened, it would lose the AOF's
+   * final records.
    */
   private static void registerShutdownHook() {
     try {
@@ -120,7 +122,8 @@ final class ChronicleRecords implements RecordQueue {
   }
 
   private static SingleChronicleQueueBuilder builder(Path directory) {
-    // Freeze the clock so that the queue never rolls; generations roll by size.
+    // Freeze Chronicle's clock so that it never rolls to a new file. The ledger itself starts a new
+    // queue when one grows large.
     return SingleChronicleQueueBuilder.single(directory.toFile())
         .rollCycle(RollCycles.FAST_DAILY)
         .timeProvider(() -> 0L)

@@ -24,9 +24,9 @@ public interface Ledger extends Closeable {
   void append(LedgerRecord record);
 
   /**
-   * Guarantees that recovery will not trust state that the records appended so far have
-   * invalidated. Fsyncs them or, if the disk is full, moves the stale ledger aside until it can be
-   * rewritten. Never waits for disk space.
+   * Fsyncs all appended records, so that recovery cannot rely on state that they have invalidated.
+   * If the disk is full, hides the stale ledger from recovery instead, by renaming it. Never waits
+   * for disk space.
    */
   void sync() throws IOException;
 
@@ -42,7 +42,7 @@ public interface Ledger extends Closeable {
     /**
      * Opens the ledger, possibly asynchronously.
      *
-     * @param fresh whether to move the existing ledger aside and start a new one
+     * @param fresh whether to rename the existing ledger to {@code ledger.old} and start a new one
      */
     Ledger open(boolean fresh) throws IOException;
   }

@@ -107,7 +107,7 @@ public final class LedgerCodec {
       from.getInt();
       return decodeFields(from);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      // The checksum is valid but the content is unknown, so a later version wrote it.
+      // The checksum is valid but the format is unknown, so a newer release wrote this record.
       return null;
     }
   }
@@ -166,8 +166,9 @@ public final class LedgerCodec {
   }
 
   /**
-   * Encodes the current ID, the previous ID ({@code ""} and -1 for none), the own-ID flag, and all
-   * older IDs up to the end of the record. Early versions neither write nor read the last two.
+   * Encodes, in order: the current ID, the previous ID and its offset ({@code ""} and -1 for none),
+   * the {@code idIsOwn} flag, and all older IDs up to the end of the record. Early releases neither
+   * write nor read the flag and the older IDs.
    */
   private static void history(ByteBuffer to, ReplicationHistory history) {
     text(to, history.id().toString());
@@ -213,7 +214,7 @@ public final class LedgerCodec {
 
   private static void text(ByteBuffer to, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    // Truncate long text to bound the record size (L7); the important part comes first.
+    // Truncate long text to limit the record size (law L7). The start of the text matters most.
     int length = Math.min(bytes.length, TEXT_BYTES);
     to.putShort((short) length).put(bytes, 0, length);
   }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * An in-memory, compacted list of ledger records. Its size is proportional to the number of
- * segments and bases, plus a few thousand, regardless of the AOF's age.
+ * An in-memory, compacted list of ledger records. The list does not grow with the AOF's age: it
+ * holds a few thousand records, plus a number proportional to the count of segments and bases.
  *
  * <p>Owned by: one thread.
  */
@@ -48,7 +48,8 @@ final class LedgerDigest {
         case LedgerRecord.Cut cut -> kept.removeIf(k -> isPast(k, cut.offset()));
         case LedgerRecord.HistoryChanged h ->
             kept.removeIf(LedgerRecord.HistoryChanged.class::isInstance);
-        // Recovery has applied any truncation before it writes Started.
+        // Earlier truncation (Cut) records can go too, because recovery applies them before it
+        // writes Started.
         case LedgerRecord.Started s ->
             kept.removeIf(k -> isStartOrStop(k) || k instanceof LedgerRecord.Cut);
         case LedgerRecord.StoppedCleanly s -> kept.removeIf(LedgerDigest::isStartOrStop);

@@ -57,7 +57,7 @@ public final class LedgerFiles {
     }
   }
 
-  /** The generations, oldest first. */
+  /** Returns the directory of each {@link LedgerGeneration}, oldest first. */
   List<Path> generations() throws IOException {
     List<Path> all = new ArrayList<>();
     if (Files.isDirectory(directory)) {
@@ -75,7 +75,7 @@ public final class LedgerFiles {
     return SegmentName.parseOffset(name, PREFIX.length(), name.length());
   }
 
-  /** Returns the path for the next generation. */
+  /** Returns the directory path for the next {@link LedgerGeneration}. */
   Path next(List<Path> generations) throws IOException {
     if (!Files.isDirectory(directory)) {
       Files.createDirectory(directory);
@@ -97,7 +97,10 @@ public final class LedgerFiles {
     FileSegmentStore.syncDirectory(directory);
   }
 
-  /** Deletes a generation, first hiding it from readers with an atomic rename. */
+  /**
+   * Deletes a {@link LedgerGeneration}'s directory, after hiding it from readers with an atomic
+   * rename.
+   */
   static void delete(Path generation) throws IOException {
     Path gone = generation.resolveSibling(DELETED_PREFIX + generation.getFileName());
     deleteTree(gone);
@@ -128,9 +131,9 @@ public final class LedgerFiles {
   }
 
   /**
-   * Reads a ledger that another process may be writing, without modifying it.
+   * Reads a ledger without modifying it, even while another process is writing.
    *
-   * <p>Retries if the writer switches to a new generation during the read.
+   * <p>Retries if the writer switches to a new {@link LedgerGeneration} during the read.
    */
   public static List<LedgerRecord> read(Path logDirectory) throws IOException {
     LedgerFiles files = new LedgerFiles(logDirectory);

@@ -9,13 +9,17 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * A {@link RecordQueue} that one process writes and that is never reopened for writing: a power cut
- * may leave stale bytes past its end, which a later append could expose.
+ * One generation of the ledger: a {@link RecordQueue} that is written by a single process. The
+ * queue is never reopened for writing, because a power cut may leave stale bytes past its end, and
+ * a later append could expose those bytes.
  *
  * <p>Owned by: ledger thread.
  */
 final class LedgerGeneration implements AutoCloseable {
-  /** A file that exists while the earlier records are being copied into a new generation. */
+  /**
+   * Name of the marker file that exists while earlier records are being copied into a new
+   * generation.
+   */
   private static final String INCOMPLETE = "incomplete";
 
   private final Path directory;
@@ -79,8 +83,8 @@ final class LedgerGeneration implements AutoCloseable {
   }
 
   /**
-   * Marks the copy of the earlier records as complete. A partial copy must stay hidden, because it
-   * could revive superseded state.
+   * Makes this generation visible to readers, once all earlier records have been copied into it. A
+   * partial copy must stay hidden, because it could revive superseded state.
    */
   void complete() throws IOException {
     sync();

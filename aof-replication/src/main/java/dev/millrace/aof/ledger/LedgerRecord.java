@@ -5,8 +5,9 @@ import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.backlog.ReplicationHistory;
 
 /**
- * A ledger entry. The ledger holds the metadata that must stay out of the segments (L1): times,
- * checksums, and AOF operations with their reasons. Times are wall-clock milliseconds. Immutable.
+ * An entry of the {@link Ledger}. The ledger holds the metadata that must stay out of the segments
+ * (law L1): times, checksums, and AOF operations with their reasons. Times are wall-clock
+ * milliseconds. Immutable.
  */
 public sealed interface LedgerRecord {
   /** Whether this is an informational resync record, on which recovery does not depend. */
@@ -14,7 +15,7 @@ public sealed interface LedgerRecord {
     return this instanceof Resync || this instanceof ResyncEnded;
   }
 
-  /** When it happened, in wall-clock milliseconds. */
+  /** The time of the recorded event, in wall-clock milliseconds. */
   long millis();
 
   /**
@@ -69,7 +70,7 @@ public sealed interface LedgerRecord {
   record Retired(long segment, long end, long millis, String reason) implements LedgerRecord {}
 
   /**
-   * A base was adopted.
+   * A new base snapshot was installed.
    *
    * @param offset replication offset of the snapshot
    * @param bytes length of its file
@@ -78,7 +79,7 @@ public sealed interface LedgerRecord {
   record BaseAdopted(long offset, long bytes, long millis, int crc32c) implements LedgerRecord {}
 
   /**
-   * A base was deleted.
+   * A base snapshot was deleted.
    *
    * @param offset replication offset of the snapshot
    */

@@ -75,7 +75,10 @@ public final class LedgerState {
     durable = Math.min(durable, offset);
   }
 
-  /** Whether any checkpoint or seal extends past {@code end}, as after a power cut lost data. */
+  /**
+   * Whether the ledger has a checksum for data past {@code end}. This happens when a power cut has
+   * lost that data.
+   */
   public boolean notesPast(long end) {
     return checkpoints.values().stream().anyMatch(c -> !c.isEmpty() && c.lastKey() > end)
         || sealed.values().stream().anyMatch(s -> s.end() > end);

@@ -5,7 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** The encoded records of one generation, in a directory of their own. Owned by: ledger thread. */
+/**
+ * Stores the encoded records of one {@link LedgerGeneration} in a dedicated directory. Owned by:
+ * ledger thread.
+ */
 public interface RecordQueue extends AutoCloseable {
   /** Adds a record, without an fsync. */
   void append(byte[] record) throws IOException;
@@ -14,11 +17,11 @@ public interface RecordQueue extends AutoCloseable {
   void close();
 
   /**
-   * Creates and reads queues. Chronicle Queue maps real files, so a simulated {@link
-   * java.nio.file.FileSystem} implements this interface in its place.
+   * Creates and reads record queues. Chronicle Queue works only on real files, so a simulated
+   * {@link java.nio.file.FileSystem} provides its own implementation of this interface.
    */
   interface Format {
-    /** The format of the queues at a path. */
+    /** Returns the queue implementation for the file system that holds the path. */
     static Format of(Path path) {
       return path.getFileSystem() instanceof Format format ? format : ChronicleRecords.FORMAT;
     }

@@ -1,5 +1,6 @@
 /**
- * The ledger: checksums, bases, replication IDs and resync decisions, stored in Chronicle Queue.
+ * The ledger, which stores an AOF's metadata in Chronicle Queue: checksums, base snapshots,
+ * replication IDs and resync decisions.
  */
 @NullMarked
 package dev.millrace.aof.ledger;

@@ -8,19 +8,20 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the bytes of one base. The offset alone does not: a rewrite can replace a base at the
- * same offset, and two servers write their keys in different orders.
+ * Identifies the exact content of a base snapshot file. The offset alone is not enough: an AOF
+ * rewrite can replace a base at the same offset, and two servers write their keys in different
+ * orders.
  *
  * @param id the replication ID under which the base was first announced
- * @param offset where its dataset stands
- * @param bytes the length of its file
+ * @param offset the replication offset of the snapshot
+ * @param bytes the length of the file
  * @param crc32c the checksum of the whole file
  */
 public record BaseIdentity(ReplicationId id, long offset, long bytes, int crc32c) {
   private static final Pattern TEXT =
       Pattern.compile("([0-9a-f]{40})-(\\d{1,18})-(\\d{1,18})-([0-9a-f]{8})");
 
-  /** The reverse of {@link #toString}; null for any other text. */
+  /** Parses the output of {@link #toString}. Returns null for any other text. */
   public static @Nullable BaseIdentity tryParse(String text) {
     Matcher fields = TEXT.matcher(text);
     return fields.matches()
@@ -32,7 +33,7 @@ public record BaseIdentity(ReplicationId id, long offset, long bytes, int crc32c
         : null;
   }
 
-  /** Throws unless a file with this length and checksum is the base. */
+  /** Throws unless the given length and checksum match this base. */
   public void require(long foundBytes, CRC32C found) throws BaseMismatchException {
     if (foundBytes != bytes || (int) found.getValue() != crc32c) {
       throw new BaseMismatchException(
@@ -41,7 +42,7 @@ public record BaseIdentity(ReplicationId id, long offset, long bytes, int crc32c
     }
   }
 
-  /** As it is sent, and as a file name contains it. */
+  /** Returns the text form used in the replication protocol and in file names. */
   @Override
   public String toString() {
     return id + "-" + offset + "-" + bytes + "-" + HexFormat.of().toHexDigits(crc32c);

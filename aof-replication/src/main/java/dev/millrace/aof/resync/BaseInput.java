@@ -7,9 +7,10 @@ import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes that follow the announcement of a base. It ends normally only after exactly the
- * announced number, and a transfer from byte 0 only if the checksum matches too. The holder of an
- * earlier part verifies the checksum itself.
+ * Reads a base snapshot from the master and checks it against the master's {@code +BASE}
+ * announcement. Reading throws unless exactly the announced number of bytes arrives. A transfer
+ * from byte 0 must also match the announced checksum. For a resumed transfer, the caller verifies
+ * the checksum.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -21,9 +22,9 @@ public final class BaseInput implements ReadableByteChannel {
   private long position;
 
   /**
-   * Reads nothing yet.
+   * Wraps the source without reading from it.
    *
-   * @param source gives plain bytes, and is not closed here
+   * @param source supplies uncompressed bytes; this class never closes it
    * @param progress called with the position in the base after each read
    */
   public BaseInput(ReadableByteChannel source, BasePart start, LongConsumer progress) {
@@ -61,6 +62,6 @@ public final class BaseInput implements ReadableByteChannel {
 
   @Override
   public void close() {
-    // The replication stream follows on the same connection.
+    // Leave the connection open, because the replication stream follows the snapshot.
   }
 }

@@ -2,7 +2,10 @@ package dev.millrace.aof.resync;
 
 import java.io.IOException;
 
-/** What was received is not the base that the master announced, so none of it may be kept. */
+/**
+ * Thrown when a received base snapshot does not match the announced length or checksum. All
+ * received bytes must be discarded.
+ */
 public final class BaseMismatchException extends IOException {
   private static final long serialVersionUID = 1L;
 

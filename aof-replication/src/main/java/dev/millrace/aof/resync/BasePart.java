@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The beginning of a base that a receiver holds, and so the position at which a transfer begins.
+ * How much of a base snapshot a replica already has, which is where the transfer resumes. The
+ * handshake:
  *
  * <pre>
  * replica: REPLCONF capa resume-base
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * master:  $‹length − position› …                               or $EOF:‹mark› if it is compressed
  * </pre>
  *
- * <p>A master sends no {@code +BASE} for a snapshot that it could not send again.
+ * <p>A master omits {@code +BASE} if it would be unable to send the same snapshot again.
  *
  * @param position how many bytes of the file the receiver has, before any compression
  */
@@ -28,7 +29,7 @@ public record BasePart(BaseIdentity base, long position) {
   private static final String ANNOUNCEMENT = "+BASE ";
   private static final Pattern TEXT = Pattern.compile("([^:]+):(\\d{1,18})");
 
-  /** The reverse of {@link #toString}; null for any other text. */
+  /** Parses the output of {@link #toString}. Returns null for any other text. */
   public static @Nullable BasePart tryParse(String text) {
     Matcher fields = TEXT.matcher(text);
     BaseIdentity base = fields.matches() ? BaseIdentity.tryParse(fields.group(1)) : null;
@@ -40,12 +41,13 @@ public record BasePart(BaseIdentity base, long position) {
   }
 
   /**
-   * Reads the line that follows {@code +FULLRESYNC}.
+   * Parses the line that follows {@code +FULLRESYNC}.
    *
-   * @param offset as {@code +FULLRESYNC} has named it
-   * @param offered what the receiver has said that it holds
-   * @return null if the line is not an announcement
-   * @throws IOException if the bytes that follow would not fit what the receiver holds
+   * @param offset the offset in the {@code +FULLRESYNC} reply
+   * @param offered the partial base that the receiver asked to resume
+   * @return null if the line is not a {@code +BASE} announcement
+   * @throws IOException if the announcement is invalid, or resumes something that the receiver did
+   *     not ask for
    */
   public static @Nullable BasePart announcedBy(String line, long offset, @Nullable BasePart offered)
       throws IOException {
@@ -65,7 +67,7 @@ public record BasePart(BaseIdentity base, long position) {
     return part;
   }
 
-  /** The master's line, with its end. */
+  /** Returns the {@code +BASE} line that the master sends, including the CRLF. */
   public String announcement() {
     return ANNOUNCEMENT + this + "\r\n";
   }

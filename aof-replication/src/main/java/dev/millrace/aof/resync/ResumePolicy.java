@@ -4,21 +4,23 @@ import dev.millrace.backlog.OffsetRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a replica that needs a full sync is sent the rest of a base of which it holds a
- * part. A pure function; may be called on any thread.
+ * Decides whether a replica may resume an interrupted full sync, and so receive only the rest of
+ * the base snapshot. A pure function; may be called on any thread.
  */
 public final class ResumePolicy {
-  // A new base must be written as well as sent, and a small dataset must get through a write peak.
+  // Resuming may send up to twice the snapshot size, because a new snapshot must be both written
+  // and sent. The 64 MiB minimum covers write peaks on small datasets.
   private static final int NEW_BASES_MAX = 2;
   private static final long ALWAYS_CHEAP_BYTES = 64L << 20;
 
   private ResumePolicy() {}
 
   /**
-   * Amends a decision for a full sync: by the rule {@code BASE_RESUMED}, or by why that does not
-   * apply.
+   * Adds to a full sync decision whether the transfer resumes. If so, the rule becomes {@code
+   * BASE_RESUMED}; if not, the explanation gives the reason.
    *
-   * @param held the intact base at the part's offset, under the part's ID; null if there is none
+   * @param held this server's intact base at the requested offset, labelled with the requested ID;
+   *     null if there is none
    */
   public static ResyncDecision decide(
       ResyncDecision full, BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {

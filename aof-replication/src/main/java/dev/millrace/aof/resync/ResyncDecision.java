@@ -28,11 +28,16 @@ public record ResyncDecision(
     @Nullable OffsetRange log) {
   /** The kind of resync. */
   public enum Outcome {
-    /** {@code +CONTINUE}, the missing bytes from memory. */
+    /**
+     * Partial resync ({@code +CONTINUE}): the missing bytes are sent from the in-memory backlog.
+     */
     FROM_BACKLOG,
-    /** {@code +CONTINUE}, the missing bytes from segment files, then from memory. */
+    /**
+     * Partial resync ({@code +CONTINUE}): the missing bytes are sent from the AOF, then from the
+     * backlog.
+     */
     FROM_LOG,
-    /** {@code +FULLRESYNC}. */
+    /** Full sync ({@code +FULLRESYNC}). */
     FULL
   }
 
@@ -42,7 +47,7 @@ public record ResyncDecision(
     IN_BACKLOG,
     /** The offset is on disk, and sending from there costs less than a snapshot. */
     IN_LOG,
-    /** The replica has no history. */
+    /** The replica has no replication ID yet. */
     FIRST_SYNC,
     /** The replica's ID is neither the current ID nor an earlier one. */
     UNKNOWN_HISTORY,
@@ -56,7 +61,7 @@ public record ResyncDecision(
     BEFORE_BACKLOG,
     /** The offset is neither in memory nor on disk any more. */
     BEFORE_LOG,
-    /** The gap costs more than a snapshot. */
+    /** Sending the missed bytes would cost more than a full sync. */
     GAP_TOO_COSTLY,
     /** The replica resumes an interrupted full sync and receives the rest of the base. */
     BASE_RESUMED

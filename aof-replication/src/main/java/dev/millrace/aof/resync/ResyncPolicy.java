@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a replica resyncs from the backlog, from the AOF, or by a full sync. A pure
  * function that may run on any thread, including the executor.
  *
- * <p>The rules, in order: a missing or unknown replication ID needs a full sync (L5); an offset in
- * the backlog is served from memory; an offset in the AOF is served from disk unless that costs
+ * <p>The rules, in order: a missing or unknown replication ID needs a full sync (law L5); an offset
+ * in the backlog is served from memory; an offset in the AOF is served from disk unless that costs
  * more than a snapshot; any older offset needs a full sync.
  */
 public final class ResyncPolicy {
@@ -25,7 +25,7 @@ public final class ResyncPolicy {
   /** The setting that deletes older segments by their age. */
   public static final String RETENTION_TIME_SETTING = RetentionLimit.TIME.setting();
 
-  /** The setting that bounds the gap served from disk. */
+  /** The setting that limits how many missed bytes a partial resync may send from disk. */
   public static final String GAP_SETTING = "repl-log-max-gap-percent";
 
   /** The setting that enables the AOF. */

@@ -1,4 +1,4 @@
-/** The decision on a {@code PSYNC}: the backlog, the AOF or a full sync. */
+/** Decides whether a {@code PSYNC} is served from the backlog, from the AOF or by a full sync. */
 @NullMarked
 package dev.millrace.aof.resync;
 

@@ -6,15 +6,20 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a base, and the AOF after it, for a replica that has not loaded it yet.
+ * A reservation that keeps a base snapshot, and the AOF after it, until a replica has loaded that
+ * snapshot.
  *
- * @param holder identifies the replica, also after a restart
- * @param stream the claim on the AOF, at the offset of the base; both lapse together
+ * @param holder identifies the replica, even across restarts
+ * @param stream reserves the AOF from the snapshot's offset on. When this {@link Claim} expires,
+ *     the snapshot is released too
  */
 public record BaseClaim(int holder, Claim stream) {
   private static final Pattern MARKER = Pattern.compile("claim-(\\d{1,18})-([0-9a-f]{8})");
 
-  /** The claim that a file stands for, which does not lapse; null if it is not a marker. */
+  /**
+   * Parses a marker file's name into a non-expiring reservation. Returns null for any other file
+   * name.
+   */
   static @Nullable BaseClaim ofMarker(String fileName) {
     Matcher fields = MARKER.matcher(fileName);
     return fields.matches()
@@ -29,7 +34,7 @@ public record BaseClaim(int holder, Claim stream) {
     return stream.offset();
   }
 
-  /** The name of the empty file that carries it across a restart. */
+  /** Returns the name of the empty marker file that persists this reservation across a restart. */
   String marker() {
     return "claim-" + offset() + "-" + HexFormat.of().toHexDigits(holder);
   }

@@ -11,15 +11,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The claims on the bases of one AOF. A claimed base outlasts the rewrites that would delete it,
- * but not the free-space limit. Each claim has a marker file, because a start deletes surplus bases
- * before any replica can return.
+ * The replicas' reservations ({@link BaseClaim}) on the base snapshots of one AOF. A reserved base
+ * survives AOF rewrites, but is still deleted if disk space runs low. Each reservation is persisted
+ * in a marker file, because startup deletes surplus bases before any replica can reconnect.
  *
- * <p>Threads: {@link #all} and {@link #set} never block and are for any thread; the rest is for the
- * holder of {@code SegmentedLog}'s lock.
+ * <p>Threads: {@link #all} and {@link #set} never block and may be called by any thread. The other
+ * methods require {@code SegmentedLog}'s lock.
  */
 public final class BaseClaims {
-  /** How many bases are kept for claims, in addition to {@code LogOptions.basesKept} (L7). */
+  /**
+   * Maximum number of reserved bases that are kept in addition to {@code LogOptions.basesKept} (law
+   * L7).
+   */
   public static final int SPARED_MAX = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(BaseClaims.class);
@@ -33,7 +36,7 @@ public final class BaseClaims {
     this.store = store;
   }
 
-  /** The claims that the last process left. */
+  /** Reads the reservations that the previous server process left in marker files. */
   public static List<BaseClaim> markedIn(SegmentStore store) throws IOException {
     return store.list().stream()
         .sorted()
@@ -41,23 +44,29 @@ public final class BaseClaims {
         .toList();
   }
 
-  /** Restores the claims of the last process, which hold until {@link #set} replaces them. */
+  /**
+   * Restores the reservations from the marker files. They apply until the next call to {@link
+   * #set}.
+   */
   public void restore() throws IOException {
     claims = markedIn(store);
     claims.forEach(claim -> markers.add(claim.marker()));
   }
 
-  /** The claims in force. */
+  /** Returns the current reservations. */
   public List<BaseClaim> all() {
     return claims;
   }
 
-  /** Replaces all earlier claims. */
+  /** Replaces the whole list of reservations. */
   public void set(List<BaseClaim> all) {
     claims = List.copyOf(all);
   }
 
-  /** Brings the markers up to date. A failure must not stop the AOF, and the next call retries. */
+  /**
+   * Creates and deletes marker files to match the current reservations. A failure is only logged,
+   * because it must not stop the AOF; the next call retries.
+   */
   public void mark() {
     Set<String> wanted = new TreeSet<>();
     claims.forEach(claim -> wanted.add(claim.marker()));

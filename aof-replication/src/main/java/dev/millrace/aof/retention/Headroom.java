@@ -1,9 +1,11 @@
 package dev.millrace.aof.retention;
 
 /**
- * The bytes and time left before a partial resync from a given offset becomes impossible. These are
- * lower bounds: they assume that a new base is taken immediately, as BGREWRITEAOF or a full sync
- * can do at any time, and that no further segment is compressed.
+ * The bytes and time left before a partial resync from a given offset becomes impossible.
+ *
+ * <p>The values assume the worst case: no further segment is compressed, and a new base snapshot
+ * makes older segments deletable immediately. BGREWRITEAOF or a full sync can create such a
+ * snapshot at any time.
  *
  * @param bytes how much the replication stream may grow
  * @param windowBytes the value of {@code bytes} for a replica with no lag

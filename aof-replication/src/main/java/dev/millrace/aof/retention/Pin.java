@@ -5,15 +5,17 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents deletion of any segment with bytes at or after {@link #offset} (L3). The server's own
- * writes have priority over readers, so a reader's pin is revoked when disk space runs low.
+ * Prevents deletion of any segment with bytes at or after {@link #offset} (law L3). The server's
+ * own writes have priority over readers, so a reader's pin is revoked when disk space runs low.
  *
- * <p>Owned by: the thread that took it; {@link #close} is thread-safe.
+ * <p>Owned by: the thread that took the pin; {@link #close} is thread-safe.
  */
 public final class Pin implements AutoCloseable {
   /** The kind of owner, which determines whether the pin can be revoked. */
   public enum Holder {
-    /** The server itself, for a short time: a base that is being written, or a rollback. */
+    /**
+     * The server itself, which holds a pin briefly while it writes a base snapshot or rolls back.
+     */
     SERVER,
     /** A reader that may be arbitrarily slow: a replica, a backup or the change stream. */
     READER
@@ -31,7 +33,7 @@ public final class Pin implements AutoCloseable {
     this.offset = offset;
   }
 
-  /** First offset kept. */
+  /** The first offset that this pin protects from deletion. */
   public long offset() {
     return offset;
   }

@@ -5,8 +5,9 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The open pins. Lock-free, because the executor also takes pins (L6). The set is small: one pin
- * per transfer, snapshot, restore point and tail. Owned by: no thread; thread-safe.
+ * The set of open {@link Pin}s. Lock-free, because the executor also takes pins and must never wait
+ * (law L6). The set is small: one pin per transfer, snapshot, restore point and tailing reader.
+ * Owned by: no thread; thread-safe.
  */
 public final class PinSet {
   private static final Pin[] NONE = {};
@@ -44,7 +45,7 @@ public final class PinSet {
         .anyMatch(pin -> pin.holder() == Pin.Holder.SERVER && pin.offset() < end);
   }
 
-  /** Revokes the pins before {@code end}, which all belong to readers. */
+  /** Revokes the pins before {@code end}. The caller has checked that only readers hold them. */
   public void revokeBefore(long end, RetentionLimit limit) {
     for (Pin pin : all()) {
       if (pin.offset() < end) {

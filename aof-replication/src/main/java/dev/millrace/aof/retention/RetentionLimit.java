@@ -1,6 +1,9 @@
 package dev.millrace.aof.retention;
 
-/** A limit that deletes segments which no restart needs. */
+/**
+ * The reasons for which retention deletes a segment. Segments that a restart needs are never
+ * deleted.
+ */
 public enum RetentionLimit {
   /** The AOF is larger than the retention size. */
   SIZE("aof-retention-size", "its offset is no longer in the AOF"),
@@ -8,7 +11,7 @@ public enum RetentionLimit {
   /** A segment is older than the retention time. */
   TIME("aof-retention-time", "its segment has expired"),
 
-  /** The AOF would take more than half of the free space, which no setting allows. */
+  /** The AOF would take more than half of the free disk space. This limit is not configurable. */
   VOLUME("", "its segment was deleted for lack of free space on the volume"),
 
   /** A segment was found missing or corrupt, so nothing before its end can be served. */
@@ -24,7 +27,7 @@ public enum RetentionLimit {
     this.explanation = explanation;
   }
 
-  /** Whether this limit revokes readers' pins. */
+  /** Whether this limit deletes segments even though a reader holds a {@link Pin} on them. */
   public boolean overridesReaders() {
     return this == VOLUME || this == BAD_SEGMENT;
   }
@@ -34,7 +37,7 @@ public enum RetentionLimit {
     return setting;
   }
 
-  /** Why a replica's offset is no longer held, for a resync decision. */
+  /** Explains why a replica's offset is no longer available, for the text of a resync decision. */
   public String explanation() {
     return explanation;
   }

@@ -1,6 +1,6 @@
 /**
- * The pins and claims by which readers keep a part of the AOF (L3), and the limits that override
- * them.
+ * The ways in which readers protect a part of the AOF from deletion (law L3), and the retention
+ * limits that override this protection.
  */
 @NullMarked
 package dev.millrace.aof.retention;

@@ -10,7 +10,7 @@ public interface ByteSource {
   /** Fills {@code into} from {@code position}; returns false if the data ends first. */
   boolean readFully(ByteBuffer into, long position) throws IOException;
 
-  /** The bytes of an array. */
+  /** Returns a source that reads from an array. */
   static ByteSource of(byte[] bytes) {
     return (into, position) -> {
       if (position + into.remaining() > bytes.length) {
@@ -21,7 +21,7 @@ public interface ByteSource {
     };
   }
 
-  /** The bytes of a file from {@code start} on. */
+  /** Returns a source that reads from a file; position 0 maps to {@code start}. */
   static ByteSource of(FileChannel file, long start) {
     return (into, position) -> {
       for (long at = start + position; into.hasRemaining(); ) {

@@ -2,7 +2,10 @@ package dev.millrace.aof.zstd;
 
 import java.io.IOException;
 
-/** A frame or the seek table is corrupt or truncated. Reading it again will not help. */
+/**
+ * Thrown when a zstd frame or the seek table is corrupt or truncated. Retrying the read will not
+ * help.
+ */
 public final class CorruptFrameException extends IOException {
   private static final long serialVersionUID = 1;
 

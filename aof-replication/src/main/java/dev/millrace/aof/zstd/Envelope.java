@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * The seven bytes with which Valkey 9.2 begins a compressed RDB or replication stream. zstd frames
- * follow them: one for an RDB, any number for a stream.
+ * The 7-byte compression header that Valkey 9.2 puts before a compressed RDB or replication stream.
+ * The header is followed by zstd frames: one for an RDB, any number for a stream.
  *
  * <pre>
  *   'V' 'C' 'S' | version: 1 | codec: 1 LZ4, 2 zstd | 0 | content: 1 RDB, 2 stream
@@ -16,7 +16,10 @@ public enum Envelope {
   RDB(1, "the RDB", "rdbcompression"),
   STREAM(2, "the replication stream", "repl-compression");
 
-  /** No plain RDB or replication stream begins like this. */
+  /**
+   * The first bytes of the header. An uncompressed RDB or replication stream never starts with
+   * them.
+   */
   public static final String MAGIC = "VCS";
 
   static final int BYTES = 7;
@@ -35,7 +38,7 @@ public enum Envelope {
     this.directive = directive;
   }
 
-  /** The envelope for zstd. */
+  /** Returns the encoded header, with zstd as the codec. */
   public byte[] bytes() {
     return bytes(ZSTD);
   }
@@ -49,7 +52,7 @@ public enum Envelope {
     return subject;
   }
 
-  /** Throws unless {@code found} is this envelope. */
+  /** Throws unless {@code found} is the zstd header for this content type. */
   void require(byte[] found) throws IOException {
     if (Arrays.equals(found, bytes(LZ4))) {
       throw new UndecodableException(

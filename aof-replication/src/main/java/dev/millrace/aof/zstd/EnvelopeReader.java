@@ -6,9 +6,9 @@ import java.nio.channels.ReadableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns the plain bytes of an RDB or a replication stream, whether or not it begins with an
- * {@link Envelope}. Plain input passes through, and does not load the native library. If the source
- * returns 0 or times out, so does {@link #read}, and it may be called again.
+ * Reads an RDB or a replication stream, and decompresses it if it begins with a compression header
+ * ({@link Envelope}). Uncompressed input is passed through without loading the native library. If
+ * the source returns 0 or times out, {@link #read} does the same and may be called again.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -56,7 +56,7 @@ public final class EnvelopeReader implements ReadableByteChannel {
     return true;
   }
 
-  /** Whether an envelope has been read. Any thread. */
+  /** Whether the input has been detected as compressed. Any thread. */
   public boolean isCompressed() {
     return format == Format.ZSTD;
   }
@@ -69,7 +69,8 @@ public final class EnvelopeReader implements ReadableByteChannel {
   /**
    * {@inheritDoc}
    *
-   * @throws UndecodableException after all bytes before the faulty frame were returned
+   * @throws UndecodableException on a corrupt frame, but only after all earlier bytes have been
+   *     returned
    */
   @Override
   public int read(ByteBuffer into) throws IOException {
@@ -85,7 +86,8 @@ public final class EnvelopeReader implements ReadableByteChannel {
     }
     into.put(head.array(), head.position(), count);
     head.position(head.position() + count);
-    // For an RDB, more data always follows and the loader expects full buffers. A stream may block.
+    // Read more only for an RDB, where data always follows and the loader expects full buffers. On
+    // a replication stream, another read could block.
     boolean readsOn = expected == Envelope.RDB && into.hasRemaining();
     return readsOn ? count + Math.max(0, source.read(into)) : count;
   }

@@ -12,25 +12,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes concatenated zstd frames (RFC 8878) as they arrive. A frame's bytes are held back until
- * its checksum, which comes last, has been verified. There are two exceptions, and Millrace's own
- * replication stream needs neither:
+ * the checksum at the frame's end has been verified. Bytes are returned early in two cases, neither
+ * of which occurs in Millrace's own replication stream:
  *
  * <ul>
- *   <li>A frame of more than {@value #HELD_BYTES} bytes, such as an RDB. A load is discarded as a
- *       whole, and the frame's last block is still held back.
- *   <li>A stream that pauses between two blocks of a frame of undeclared size. Valkey flushes so,
- *       and may not end the frame for hours.
+ *   <li>The frame has more than {@value #HELD_BYTES} bytes, as an RDB may. This is safe because the
+ *       frame's last block is still held back, and a failed RDB load is discarded as a whole.
+ *   <li>The stream pauses between two blocks, and the frame's size is undeclared. Valkey flushes
+ *       this way, and may not end the frame for hours.
  * </ul>
  *
- * <p>L7: its buffers are fixed, and it refuses a window of more than {@value #WINDOW_BYTES_MAX}
- * bytes.
+ * <p>Memory is bounded (law L7): the buffers have a fixed size, and a zstd window of more than
+ * {@value #WINDOW_BYTES_MAX} bytes is rejected.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
 final class FrameDecoder implements AutoCloseable {
   static final int HELD_BYTES = 2 << 20;
 
-  /** The limit that RFC 8878 recommends; enough for levels up to 19. */
+  /**
+   * The maximum zstd window size that RFC 8878 recommends; enough for compression levels up to 19.
+   */
   static final int WINDOW_BYTES_MAX = 8 << 20;
 
   private static final int BLOCK_BYTES_MAX = 128 << 10;
@@ -50,7 +52,8 @@ final class FrameDecoder implements AutoCloseable {
   private final Arena arena;
   private final ByteBuffer input;
 
-  // [0, delivered) is returned, [delivered, released) is ready, [released, position) is held back.
+  // Decoded bytes: [0, delivered) were returned to the caller, [delivered, released) are ready to
+  // return, and [released, position) await the frame's checksum.
   private final ByteBuffer output;
   private int delivered;
   private int released;
@@ -62,7 +65,10 @@ final class FrameDecoder implements AutoCloseable {
   private final AtomicLong bytesRead = new AtomicLong(Envelope.BYTES);
   private @Nullable UndecodableException failure;
 
-  /** Reads what follows the envelope. Loads the native library if necessary. */
+  /**
+   * Creates a decoder for a source whose compression header has already been read. Loads the native
+   * library if necessary.
+   */
   @SuppressWarnings("MustBeClosedChecker") // The arena is closed with the decoder.
   FrameDecoder(ReadableByteChannel source, Envelope content) throws IOException {
     ZstdLibrary.load();
@@ -75,12 +81,14 @@ final class FrameDecoder implements AutoCloseable {
     this.output = arena.allocate(HELD_BYTES + BLOCK_BYTES_MAX).asByteBuffer();
   }
 
-  /** Bytes read from the source, including the envelope. Any thread. */
+  /** Bytes read from the source, including the compression header. Any thread. */
   long bytesRead() {
     return bytesRead.get();
   }
 
-  /** As {@link EnvelopeReader#read}. It reads the source only while it has nothing to return. */
+  /**
+   * Like {@link EnvelopeReader#read}. Reads from the source only when no decoded bytes are ready.
+   */
   int read(ByteBuffer into) throws IOException {
     int start = into.position();
     while (into.hasRemaining()) {
@@ -165,7 +173,8 @@ final class FrameDecoder implements AutoCloseable {
           content == Envelope.STREAM && !frame.declaresSize() && !input.hasRemaining();
       return isFlushed && releaseEarly();
     }
-    // Bit 0: the last block. Bits 1 and 2: the type. The others: the size.
+    // Block header: bit 0 marks the last block, bits 1 and 2 are the type, and the rest is the
+    // size.
     int header = (int) FrameHeader.unsigned(input, input.position(), BLOCK_HEADER_BYTES);
     int size = header >>> 3;
     if (size > BLOCK_BYTES_MAX) {
@@ -219,7 +228,7 @@ final class FrameDecoder implements AutoCloseable {
         releasedEarlyBytes > 0);
   }
 
-  /** Frees its memory. A second call does nothing. */
+  /** Frees the decoder's native memory. Idempotent. */
   @Override
   public void close() {
     if (arena.scope().isAlive()) {

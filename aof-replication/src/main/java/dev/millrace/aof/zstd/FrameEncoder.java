@@ -7,16 +7,17 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Compresses what follows an {@link Envelope} into checksummed frames at level 1. Each call takes
- * up to {@link #PLAIN_BYTES_MAX} bytes from a direct buffer, and needs {@link #ENCODED_BYTES_MAX}
- * free bytes in another.
+ * Compresses an RDB or a replication stream into checksummed zstd frames at level 1. The caller
+ * writes the {@link Envelope} header first. Each call reads up to {@link #PLAIN_BYTES_MAX} bytes,
+ * and needs {@link #ENCODED_BYTES_MAX} free bytes in the output buffer. Both buffers must be
+ * direct.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
 public final class FrameEncoder implements AutoCloseable {
   public static final int PLAIN_BYTES_MAX = SeekTable.FRAME_BYTES;
 
-  /** Includes up to 128 KiB that an earlier {@link #append} may have buffered. */
+  /** Maximum output of one call, including up to 128 KiB buffered by an earlier {@link #append}. */
   public static final int ENCODED_BYTES_MAX = SeekTable.STORED_FRAME_BYTES_MAX + (128 << 10);
 
   private final ZstdCompressCtx compressor;
@@ -27,14 +28,17 @@ public final class FrameEncoder implements AutoCloseable {
     compressor = new ZstdCompressCtx().setLevel(1).setChecksum(true);
   }
 
-  /** Writes one whole frame, whose header declares its size. No frame may be open. */
+  /**
+   * Writes one complete frame, with the content size in its header. Any frame started by {@link
+   * #append} must be finished first.
+   */
   public void frame(ByteBuffer plain, ByteBuffer into) {
     compressor.compress(into, plain);
   }
 
   /**
-   * Adds to a frame that stays open; some of the output may come only with the next call. Prefer
-   * {@link #frame}: zstd-jni delays garbage collections while it streams.
+   * Adds bytes to the current frame without ending it. Some output may be buffered until the next
+   * call. Prefer {@link #frame}, because zstd-jni's streaming calls delay garbage collection.
    */
   public void append(ByteBuffer plain, ByteBuffer into) {
     compressor.compressDirectByteBufferStream(into, plain, EndDirective.CONTINUE);

@@ -19,7 +19,10 @@ record FrameHeader(int bytes, long windowBytes, boolean declaresSize, boolean ha
 
   private static final int FIXED_BYTES = 5;
 
-  /** The header at the buffer's position, which does not move; null if it is incomplete. */
+  /**
+   * Parses the header at the buffer's position without consuming it. Returns null if the header is
+   * incomplete.
+   */
   static @Nullable FrameHeader peek(ByteBuffer input) {
     if (input.remaining() < FIXED_BYTES) {
       return null;
@@ -45,7 +48,7 @@ record FrameHeader(int bytes, long windowBytes, boolean declaresSize, boolean ha
     return new FrameHeader(bytes, windowBytes, sizeBytes > 0, (descriptor & 4) != 0);
   }
 
-  /** A little-endian number of up to 8 bytes. */
+  /** Reads an unsigned little-endian number of up to 8 bytes. */
   static long unsigned(ByteBuffer input, int index, int bytes) {
     long value = 0;
     for (int i = 0; i < bytes; i++) {

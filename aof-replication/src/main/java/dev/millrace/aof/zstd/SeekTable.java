@@ -6,8 +6,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Where the frames are in zstd's seekable format ({@code contrib/seekable_format} of
- * facebook/zstd). Numbers are little-endian and have 4 bytes.
+ * The index of frame positions in zstd's seekable format ({@code contrib/seekable_format} of
+ * facebook/zstd). Numbers are little-endian and have 4 bytes. "Plain" means uncompressed.
  *
  * <pre>
  *   data frames   each has a checksum and {@link #FRAME_BYTES} plain bytes; the last may have fewer
@@ -16,20 +16,21 @@ import java.util.Arrays;
  *                 number of entries | one byte of flags, 0 | 0x8F92EAB1
  * </pre>
  *
- * <p>The last two are skippable frames, so {@code zstd -d} returns the plain bytes. The table has
- * no checksum. Because frames have a fixed plain size, a corrupt entry cannot shift plain offsets.
+ * <p>The metadata and the seek table are skippable frames, so {@code zstd -d} returns the plain
+ * bytes. The table has no checksum. Because frames have a fixed plain size, a corrupt entry cannot
+ * shift plain offsets.
  *
- * <p>Immutable. Reading it does not need the native library.
+ * <p>Immutable. Reading the table does not need the native library.
  */
 public final class SeekTable {
-  /** The plain size of every data frame but the last. */
+  /** The uncompressed size of every data frame except the last. */
   public static final int FRAME_BYTES = 256 << 10;
 
-  /** More than zstd needs for a frame of incompressible bytes. */
+  /** Upper bound on a frame's compressed size, even for incompressible data. */
   public static final int STORED_FRAME_BYTES_MAX = FRAME_BYTES + FRAME_BYTES / 128;
 
   static final int METADATA_BYTES_MAX = 64 << 20;
-  // One TiB of plain bytes, in a table of 32 MiB.
+  // Allows 1 TiB of uncompressed data, which needs a seek table of 32 MiB.
   static final int FRAMES_MAX = 1 << 22;
 
   private static final int METADATA_MAGIC = 0x184D2A50;
@@ -39,7 +40,7 @@ public final class SeekTable {
   private static final int ENTRY_BYTES = 8;
   private static final int FOOTER_BYTES = 9;
 
-  // Where each data frame begins, and then where the last one ends.
+  // The start position of each data frame, followed by the end position of the last frame.
   private final long[] positions;
   private final long plainBytes;
   // Includes the frame header; 0 if there is no metadata frame.
@@ -57,9 +58,10 @@ public final class SeekTable {
   }
 
   /**
-   * Reads the table at the end of {@code storedBytes} bytes, in two reads.
+   * Reads the seek table from the end of a source that is {@code storedBytes} long. Takes two
+   * reads.
    *
-   * @param name of the file or object, for messages
+   * @param name the file or object name, for error messages
    */
   public static SeekTable read(String name, ByteSource source, long storedBytes)
       throws IOException {
@@ -167,7 +169,7 @@ public final class SeekTable {
     return positions.length - 1;
   }
 
-  /** The data frame that contains a plain offset. */
+  /** Returns the index of the data frame that contains an uncompressed offset. */
   public int frameAt(long plainOffset) {
     return (int) (plainOffset / FRAME_BYTES);
   }
@@ -177,7 +179,10 @@ public final class SeekTable {
     return positions[frame];
   }
 
-  /** The plain offset of a frame's first byte; for {@link #frames}, the plain size. */
+  /**
+   * Returns the uncompressed offset of a frame's first byte. Index {@link #frames} gives the total
+   * uncompressed size.
+   */
   public long plainOffset(int frame) {
     return Math.min(plainBytes, (long) frame * FRAME_BYTES);
   }

@@ -7,9 +7,10 @@ import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 
 /**
- * Reads the format of {@link SeekTable} by plain offset. A frame is decoded whole and compared with
- * its checksum before any of its bytes is returned. The reader keeps the last frame, and holds less
- * than 1 MB of native memory until it is closed, whatever the frames declare.
+ * Provides random access to seekable zstd data (see {@link SeekTable}) by uncompressed offset. A
+ * frame is fully decoded and verified before any of its bytes are returned. The last decoded frame
+ * is cached. Until closed, the reader holds less than 1 MB of native memory, regardless of the
+ * sizes that frame headers declare.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -20,16 +21,18 @@ public final class SeekableReader implements ByteSource, AutoCloseable {
   private final ByteSource source;
   private final SeekTable table;
   private final ZstdDecompressCtx decompressor;
-  // Off the heap: zstd-jni delays garbage collections while it works on an array.
+  // The buffers are off-heap, because zstd-jni delays garbage collection while it works on an
+  // array.
   private final Arena arena;
   private final ByteBuffer stored;
   private final ByteBuffer plain;
   private int decodedFrame = NO_FRAME;
 
   /**
-   * Loads the native library if necessary. Each frame takes one read of {@code source}.
+   * Creates a reader that fetches each frame with one read of {@code source}. Loads the native
+   * library if necessary.
    *
-   * @param name of the file or object, for messages
+   * @param name the file or object name, for error messages
    */
   @SuppressWarnings("MustBeClosedChecker") // close() closes the arena
   public SeekableReader(String name, ByteSource source, SeekTable table) throws IOException {
@@ -44,9 +47,10 @@ public final class SeekableReader implements ByteSource, AutoCloseable {
   }
 
   /**
-   * Reads from {@code plainOffset} up to the end of its frame at most; -1 at the end of the data.
+   * Reads from {@code plainOffset}, but not past the end of that frame. Returns -1 at the end of
+   * the data.
    *
-   * @throws CorruptFrameException naming the frame
+   * @throws CorruptFrameException if the frame is corrupt; the message names the frame
    */
   public int read(ByteBuffer into, long plainOffset) throws IOException {
     if (plainOffset >= table.plainBytes()) {
@@ -95,7 +99,7 @@ public final class SeekableReader implements ByteSource, AutoCloseable {
     return CorruptFrameException.ofFrame(name, table, frame, reason);
   }
 
-  /** Frees its memory; the source stays open. */
+  /** Frees the reader's native memory. The source stays open. */
   @Override
   public void close() {
     decompressor.close();

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.stream.LongStream;
 
 /**
- * Compresses bytes at level 1 into the format of {@link SeekTable}. It holds about 1.5 MB of native
- * memory until it is closed, and is unusable after a failure.
+ * Writes seekable zstd data (see {@link SeekTable}) at compression level 1. The writer holds about
+ * 1.5 MB of native memory until closed, and is unusable after a failure.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -23,7 +23,8 @@ public final class SeekableWriter implements AutoCloseable {
 
   private final Sink sink;
   private final ZstdCompressCtx compressor;
-  // Off the heap: zstd-jni delays garbage collections while it works on an array.
+  // The buffers are off-heap, because zstd-jni delays garbage collection while it works on an
+  // array.
   private final Arena arena;
   private final ByteBuffer plain;
   private final ByteBuffer stored;
@@ -42,7 +43,7 @@ public final class SeekableWriter implements AutoCloseable {
     this.stored = arena.allocate(SeekTable.STORED_FRAME_BYTES_MAX).asByteBuffer();
   }
 
-  /** Consumes all remaining bytes, and writes each frame that they fill. */
+  /** Buffers all remaining bytes, and writes a frame whenever the buffer is full. */
   public void write(ByteBuffer bytes) throws IOException {
     while (bytes.hasRemaining()) {
       int length = Math.min(bytes.remaining(), plain.remaining());
@@ -60,7 +61,8 @@ public final class SeekableWriter implements AutoCloseable {
   }
 
   /**
-   * Flushes the last frame early, for metadata that depends on it. Only {@link #finish} may follow.
+   * Flushes the last frame now, so that the caller can describe all frames in the metadata. Only
+   * {@link #finish} may follow.
    */
   public void writeLastFrame() throws IOException {
     if (plain.position() > 0) {

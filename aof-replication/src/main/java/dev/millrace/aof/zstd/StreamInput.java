@@ -6,7 +6,7 @@ import java.nio.channels.ReadableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The plain replication stream from a connection to a master, for code that reads into arrays.
+ * Reads a master's replication stream into byte arrays, decompressing it if necessary.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -40,7 +40,7 @@ public final class StreamInput implements AutoCloseable {
         : reader.read(ByteBuffer.wrap(into, offset, length));
   }
 
-  /** Whether an envelope has been read. Any thread. */
+  /** Whether the stream has been detected as compressed. Any thread. */
   public boolean isCompressed() {
     return reader != null && reader.isCompressed();
   }

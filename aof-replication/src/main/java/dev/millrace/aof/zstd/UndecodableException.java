@@ -3,7 +3,8 @@ package dev.millrace.aof.zstd;
 import java.io.IOException;
 
 /**
- * Thrown when the data in an {@link Envelope} is corrupt, truncated or in an unsupported format.
+ * Thrown when a compressed RDB or replication stream (see {@link Envelope}) is corrupt, truncated
+ * or in an unsupported format.
  */
 public final class UndecodableException extends IOException {
   private static final long serialVersionUID = 1;

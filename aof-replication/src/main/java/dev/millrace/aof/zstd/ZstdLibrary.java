@@ -10,9 +10,9 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 
 /**
- * Loads the native library of zstd-jni on first use. Left to itself, zstd-jni unpacks it into the
- * temporary directory, which may be full, read-only or mounted {@code noexec}; a file in memory has
- * none of these problems.
+ * Loads the native library of zstd-jni on first use, from an in-memory file. By default, zstd-jni
+ * unpacks the library into the temporary directory, which may be full, read-only or mounted {@code
+ * noexec}.
  *
  * <p>Threads: any but the executor.
  */
@@ -22,7 +22,8 @@ public final class ZstdLibrary {
   private ZstdLibrary() {}
 
   /**
-   * Call this before using any class of zstd-jni: one whose initializer has failed stays unusable.
+   * Loads the library. Call before using any zstd-jni class, because a class stays unusable once
+   * its initializer has failed.
    *
    * @throws IOException naming what was tried and why it failed
    */
@@ -61,7 +62,8 @@ public final class ZstdLibrary {
       memory.close();
       throw e;
     }
-    // The descriptor stays open: loaders identify a library by its path, which contains the number.
+    // Keep the descriptor open so that its number is not reused. Loaders identify a library by its
+    // path, here /proc/self/fd/N.
     Native.assumeLoaded();
   }
 }

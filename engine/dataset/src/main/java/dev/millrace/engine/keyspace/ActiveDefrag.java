@@ -6,18 +6,22 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Starts {@link Compaction} passes when slabs are fragmented, and limits them to a share of the
- * executor's time. A time budget accrues continuously and is spent after each round, so short
- * rounds get short slices, and latency grows proportionally rather than by a fixed pause.
+ * executor's time. A time budget accrues continuously and is spent after each executor loop
+ * iteration. A short iteration is therefore followed by only a little defragmentation, so latency
+ * grows by a percentage instead of a fixed pause.
  *
  * <p>Owned by: executor thread.
  */
 public final class ActiveDefrag {
   private static final long SLICE_NANOS_MAX = 1_000_000;
 
-  /** Growth that triggers an extra check; a fast writer can add tens of megabytes between ticks. */
+  /**
+   * Memory growth that triggers an extra fragmentation check. A fast client can add tens of
+   * megabytes between periodic checks.
+   */
   private static final long GROWTH_BYTES = 1 << 20;
 
-  /** Back-off before retrying fragmentation that the last pass could not reduce. */
+  /** How long to wait before retrying when a pass could not reduce the fragmentation. */
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final SlabAllocator memory;
@@ -27,7 +31,7 @@ public final class ActiveDefrag {
   private final Compaction compaction;
   private DefragPolicy policy = DefragPolicy.OFF;
 
-  /** 0 while no pass runs. */
+  /** The percentage of executor time given to defragmentation; 0 while no pass is running. */
   private int effortPercent;
 
   /** The remaining time budget; negative after a step has overrun it. */
@@ -38,7 +42,8 @@ public final class ActiveDefrag {
   private long checkedReservedBytes;
   private long peakUsedBytes;
 
-  // The waste that the last pass could not reduce, or 0, and when that pass ended.
+  // The fragmented bytes that the last pass could not reclaim (or 0), and the time at which that
+  // pass ended.
   private long stuckBytes;
   private long stuckNanos;
 
@@ -70,17 +75,22 @@ public final class ActiveDefrag {
     return effortPercent;
   }
 
-  /** Measures fragmentation, and starts a pass or raises its effort. Called ten times a second. */
+  /**
+   * Measures fragmentation, and starts a pass or raises the running pass's CPU share. Called ten
+   * times a second.
+   */
   public void check() {
     checkedReservedBytes = memory.reservedBytes();
     peakUsedBytes = Math.max(peakUsedBytes, memory.usedBytes());
     if (policy.enabled() && memory.usedBytes() < peakUsedBytes / 2) {
-      // Usage has halved, so free prefaulted tables here; after a flush no pass would run to do it.
+      // Memory usage has halved, so release the memory prefaulted for hash tables. The end of a
+      // pass normally does this, but no pass runs after a flush.
       peakUsedBytes = memory.usedBytes();
       memory.releasePrepared();
     }
     if (effortPercent > 0) {
-      // As in Redis, never lower the effort during a pass, because memory is freed only at its end.
+      // As in Redis, never lower the CPU share during a pass, because memory is freed only when the
+      // pass ends.
       effortPercent = Math.max(effortPercent, neededEffort());
     } else if (isPassNeeded()) {
       savedNanos = 0;
@@ -90,7 +100,8 @@ public final class ActiveDefrag {
   }
 
   /**
-   * Defragments for the time budget accrued since the last call. Called after each round.
+   * Defragments for the time budget accrued since the last call. Called after each executor loop
+   * iteration.
    *
    * @return the time spent, in nanoseconds
    */
@@ -140,7 +151,8 @@ public final class ActiveDefrag {
     checkedReservedBytes = memory.reservedBytes();
     stuckBytes = 0;
     if (mover.hits() == hitsBeforePass) {
-      // The remaining waste is in cached empty slabs, or in blocks that belong to no key.
+      // The pass moved nothing. The remaining fragmentation is in cached empty slabs, or in blocks
+      // that belong to no key.
       memory.trim();
       stuckBytes = memory.reclaimableBytes();
       stuckNanos = clock.nanos();

@@ -4,11 +4,10 @@ import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.EntryVisitor;
 
 /**
- * The active expiry cycle: deletes expired keys that are never accessed, in time-limited slices.
- * Each slice resumes where the last one stopped, visiting databases round-robin and scanning their
- * keys with a TTL. It moves to the next database once the expired fraction of a sample is low.
- * {@link #isBehind} reports whether a slice ran out of time; {@link ExpiryTurns} schedules the
- * next.
+ * The active expiry cycle, which deletes expired keys that are never accessed. The cycle runs in
+ * short time slices, each resuming where the last one stopped. It scans each database's keys with a
+ * TTL in turn, and moves on once a sample contains few expired keys. {@link #isBehind} reports
+ * whether a slice ran out of time, and {@link ExpiryTurns} schedules the next slice.
  *
  * <p>Owned by: executor thread.
  */
@@ -35,7 +34,7 @@ final class ActiveExpiry {
   private boolean keysBehind;
   private boolean fieldsBehind;
 
-  // Sampling results of one loop, collected by the visitor.
+  // Results of the current key sample, collected by sample().
   private long now;
   private long sampled;
   private long ttlSumMillis;
@@ -54,22 +53,23 @@ final class ActiveExpiry {
   }
 
   /**
-   * The percentage of executor time allowed under load. It doubles when more than 25 % of the keys
-   * with a TTL have expired, because keys are then expiring faster than they are deleted.
+   * Returns the percentage of executor time that active expiry may use under load. The percentage
+   * doubles when more than 25 % of the keys with a TTL have expired, because keys are then expiring
+   * faster than they are deleted.
    */
   int sharePercent() {
     int share = SHARE_PERCENT + 2 * effort;
     return keyspace.statistics().expiredStaleFraction > HIGH_STALE_FRACTION ? 2 * share : share;
   }
 
-  /** Whether the last slice ran out of time with expired data remaining. */
+  /** Whether the last expiry run hit its time limit while expired keys or fields remained. */
   boolean isBehind() {
     return keysBehind || fieldsBehind;
   }
 
   /**
-   * Deletes expired keys and hash fields for about the given time, which is split if both have a
-   * backlog.
+   * Deletes expired keys and then expired hash fields, each for about the given time. Either phase
+   * gets only half of that time while the other phase is behind.
    *
    * @return the number of keys deleted
    */
@@ -79,7 +79,7 @@ final class ActiveExpiry {
     return expired;
   }
 
-  /** Clears the backlog flags, for when this server must not expire keys itself. */
+  /** Resets {@link #isBehind} to false. Used when this server must not expire keys itself. */
   void rest() {
     keysBehind = false;
     fieldsBehind = false;
@@ -186,7 +186,7 @@ final class ActiveExpiry {
     }
   }
 
-  /** Deletes a hash's expired fields until a step finds none or the deadline passes. */
+  /** Deletes a hash's expired fields in batches, until a batch is empty or the deadline passes. */
   private int expireFields(Database database, long entry, long deadline) {
     ValueType type = keyspace.store().typeOf(entry);
     long hash = keyspace.hashOf(entry);

@@ -8,10 +8,11 @@ import dev.millrace.engine.struct.Relocation;
  * BlockMover}: tables, entries and the external memory of values.
  *
  * <p>Steps are interleaved with commands. A step changes only addresses, which clients and
- * snapshots cannot observe. Between steps the pass retains cursors, and one bucket's entries whose
- * values are pending; as in {@link Eviction}, such an address is validated against its table before
- * it is read. Blocks missed because of commands are left to the next pass. Decision 0029 lists all
- * other holders of addresses.
+ * snapshots cannot observe. Blocks missed because of commands are left to the next pass.
+ *
+ * <p>Between steps, the pass keeps its cursors and the addresses of one bucket's unfinished
+ * entries. A command may free such an entry, so each address is looked up in its table before use,
+ * as in {@link Eviction}. Decision 0029 lists all other code that holds addresses.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,13 +25,19 @@ public final class Compaction {
   private final CompactionCursor inTables = new CompactionCursor();
   private final CompactionCursor inValue = new CompactionCursor();
 
-  /** Three longs per pending value: its entry, its key hash, and 1 if the entry was moved. */
+  /**
+   * Queue of the values still to defragment. Each takes three longs: the entry's address, the key's
+   * hash, and 1 if the entry itself was moved.
+   */
   private final LongQueue waiting = new LongQueue();
 
-  /** The current database index; one past the last denotes {@link Keyspace#aside}. */
+  /**
+   * Index of the database being defragmented. The index after the last database stands for {@link
+   * Keyspace#aside}.
+   */
   private int database;
 
-  // The value that is being compacted; the entry is 0 when there is none.
+  // The key whose value is being defragmented; entry is 0 if there is none.
   private long entry;
   private long hash;
   private boolean keyHit;
@@ -43,10 +50,10 @@ public final class Compaction {
   }
 
   /**
-   * Compacts one bucket of keys, or a piece of one value.
+   * Defragments one bucket of keys, or a part of one value.
    *
    * @param blocksMax about how many blocks of a value to examine
-   * @return false when the pass is complete; the next step begins another
+   * @return false when the pass is complete; the next step begins a new pass
    */
   public boolean step(long blocksMax) {
     long hits = mover.hits();

@@ -13,7 +13,7 @@ public final class CompactionCursor {
   private long group;
   private long consumer;
 
-  /** The zero-based index of the value's substructure being compacted. */
+  /** The zero-based index of the internal structure (such as a dict or tree) being defragmented. */
   public int part() {
     return part;
   }
@@ -23,17 +23,20 @@ public final class CompactionCursor {
     return position;
   }
 
-  /** The rank of a stream's consumer group. */
+  /** For a Redis Stream: the index of the consumer group being defragmented. */
   public long group() {
     return group;
   }
 
-  /** The rank of a consumer within the current group. */
+  /** For a Redis Stream: the index of the current consumer within its group. */
   public long consumer() {
     return consumer;
   }
 
-  /** Sets the next position; 0 finishes the current part and starts the next. */
+  /**
+   * Sets the next position. A position of 0 means that the current {@link #part} is done, and moves
+   * to the next part.
+   */
   public void advance(long nextPosition) {
     position = nextPosition;
     if (nextPosition == 0) {
@@ -41,7 +44,10 @@ public final class CompactionCursor {
     }
   }
 
-  /** Begins a part of a stream's group or consumer. */
+  /**
+   * For a Redis Stream: moves to the start of the given {@link #part} of a consumer group or
+   * consumer.
+   */
   public void begin(int newPart, long groupRank, long consumerRank) {
     part = newPart;
     position = 0;

@@ -26,7 +26,7 @@ public final class Database {
   /** Expiry argument that keeps the replaced entry's expiry, if any. */
   public static final long KEEP_EXPIRY = -2;
 
-  /** Time that a synchronous flush spends freeing memory; keeps the command under 1 ms (L6). */
+  /** Time that a synchronous flush spends freeing memory; keeps the command under 1 ms (law L6). */
   static final long FLUSH_NANOS = 300_000;
 
   private final Keyspace keyspace;
@@ -39,7 +39,7 @@ public final class Database {
   private final KeyMoves moves;
   private final KeyIteration iteration;
 
-  /** Exchanged by SWAPDB. */
+  /** This database's content. Not final, because SWAPDB exchanges it. */
   private EntryTables tables;
 
   Database(Keyspace keyspace, int index, EntryTables tables) {
@@ -55,17 +55,17 @@ public final class Database {
     this.iteration = new KeyIteration(keyspace, this);
   }
 
-  /** EXPIRE, PERSIST and related commands. */
+  /** Returns the operations behind EXPIRE, PERSIST and related commands. */
   public KeyExpiry expiry() {
     return expiry;
   }
 
-  /** RENAME, MOVE and COPY of this database's entries. */
+  /** Returns the operations behind RENAME, MOVE and COPY. */
   public KeyMoves moves() {
     return moves;
   }
 
-  /** SCAN and RANDOMKEY. */
+  /** Returns the operations behind SCAN, KEYS and RANDOMKEY. */
   public KeyIteration iteration() {
     return iteration;
   }
@@ -94,7 +94,7 @@ public final class Database {
     return tables.withExpiringFields().size();
   }
 
-  /** avg_ttl of INFO keyspace: a running estimate by active expiry, 0 when nothing expires. */
+  /** The avg_ttl of INFO keyspace, estimated by active expiry; 0 if no key has a TTL. */
   public long averageTtlMillis() {
     return expiring() == 0 ? 0 : (long) tables.averageTtlMillis();
   }
@@ -110,8 +110,9 @@ public final class Database {
   }
 
   /**
-   * Prefetch stage 3, for member lookups: returns the state of the value's dict (see {@link
-   * ValueType#membersDict}), or 0 if it has none. Matches the key by hash only.
+   * Prefetch stage 3, for looking up a field or member: returns the address of the collection's
+   * dict state (see {@link ValueType#membersDict}), or 0 if there is no dict. Matches the key by
+   * hash only.
    */
   public long membersDict(long hash) {
     long entry = tables.likely(hash);
@@ -152,7 +153,7 @@ public final class Database {
     return entry;
   }
 
-  /** As {@link #peek}, but a missing key is not reported (OBJECT). */
+  /** Like {@link #peek}, but does not notify the key-miss listener. Used by OBJECT. */
   public long inspect(long keyAddress, int keyLength, long hash) {
     long entry = live(keyAddress, keyLength, hash);
     if (entry == 0) {
@@ -197,7 +198,8 @@ public final class Database {
   }
 
   /**
-   * Returns the entry to replace or delete, even if expired; 0 if absent or lazily deleted here.
+   * Returns the entry that a write will replace or delete, or 0. In {@link ExpiryMode#DELETE}, an
+   * expired entry is deleted here and 0 is returned; other modes return the expired entry.
    */
   private long occupant(long keyAddress, int keyLength, long hash) {
     long entry = tables.find(keyAddress, keyLength, hash);
@@ -360,8 +362,8 @@ public final class Database {
   }
 
   /**
-   * As {@link #reserveString}, for a caller that writes only the bytes {@code [from, to)}. A
-   * snapshot that is saving the string then copies only those.
+   * Like {@link #reserveString}, for a caller that writes only the bytes {@code [from, to)}. A
+   * running snapshot then has to copy only that range before the write.
    *
    * @return the entry
    */
@@ -391,7 +393,9 @@ public final class Database {
     return moved;
   }
 
-  /** Changes the encoding of a value, and whether it holds memory outside its entry. */
+  /**
+   * Sets a value's encoding and the flag that says whether the value owns memory outside its entry.
+   */
   public void encode(long entry, long hash, int encoding, boolean external) {
     tables.aboutToChange(hash);
     boolean hadExpiringFields = Entry.hasExpiringFields(entry);
@@ -399,12 +403,18 @@ public final class Database {
     tables.encodingChanged(entry, hash, hadExpiringFields);
   }
 
-  /** Must be called before modifying a value in place other than through this class. */
+  /**
+   * Call before modifying a value's memory directly, so that a running snapshot gets the old
+   * content. This class's own write methods already do so.
+   */
   public void aboutToChange(long hash) {
     tables.aboutToChange(hash);
   }
 
-  /** On a replica, records an expiry set by a local client: the master will not delete that key. */
+  /**
+   * On a replica, records that a local client set the key's TTL. The replica must expire such a key
+   * itself, because the master will not.
+   */
   void noteOwnExpiry(long entry, long hash) {
     if (Entry.hasExpiry(entry) && keyspace.expiryMode() == ExpiryMode.HIDE) {
       tables.expiryIsOwn(entry, hash);
@@ -412,7 +422,7 @@ public final class Database {
   }
 
   /**
-   * Deletes the key; a value that takes long to free is freed in slices (DEL and UNLINK alike).
+   * Deletes the key. A large value is freed incrementally, for both DEL and UNLINK.
    *
    * @return whether there was an entry
    */
@@ -432,14 +442,15 @@ public final class Database {
   }
 
   /**
-   * Creates a keyless, unlinked entry to own data that was removed from a value and must be freed
-   * lazily. The caller writes its inline value and calls {@link #release}.
+   * Creates an entry that has no key and is in no table. Such an entry wraps data removed from a
+   * value, so that the data can be freed lazily. The caller writes the inline value and then calls
+   * {@link #release}.
    */
   public long createDetached(int type, int encoding, int inlineBytes) {
     return store.create(0, 0, type, encoding, true, 0, inlineBytes, 0, NO_EXPIRY);
   }
 
-  /** Frees an entry made by {@link #createDetached}, in slices when that takes long. */
+  /** Frees an entry made by {@link #createDetached}, incrementally if it is large. */
   public void release(long detached) {
     keyspace.lazyFree().release(detached);
   }
@@ -447,7 +458,8 @@ public final class Database {
   /**
    * FLUSHDB: empties the database immediately and frees the memory incrementally.
    *
-   * @param lazily false to free one slice before returning, which is enough for a small database
+   * @param lazily false to spend {@link #FLUSH_NANOS} on freeing before returning, which is enough
+   *     for a small database
    * @return the number of keys removed
    */
   public long flush(boolean lazily) {

@@ -25,22 +25,24 @@ public record DefragPolicy(
   /** A policy that disables defragmentation. */
   public static final DefragPolicy OFF = new DefragPolicy(false, 1, 0, 0, 1, 1, 1, 0);
 
-  // The effort ramps up between these amounts of waste above maxmemory, in percent of maxmemory.
+  // When fragmentation pushes memory above maxmemory, the CPU share ramps up as the excess grows
+  // from 5 % to 20 % of maxmemory.
   private static final int EXCESS_LOWER = 5;
   private static final int EXCESS_UPPER = 20;
 
   private static final int EXCESS_FACTOR = 3;
   private static final int EXCESS_EFFORT_MAX = 90;
 
-  /** Whether this much waste is worth a pass. */
+  /** Whether this many fragmented bytes justify a defragmentation pass. */
   boolean startsAt(long wasteBytes, long usedBytes) {
     return enabled && wasteBytes >= ignoreBytes && percent(wasteBytes, usedBytes) >= thresholdLower;
   }
 
   /**
-   * The percentage of the executor's time for a pass. It exceeds {@code cycleMax} only while waste
-   * takes the process beyond {@code maxmemory}: writers can produce waste faster than that share
-   * removes it, and slower commands are better than an OOM kill.
+   * Returns the percentage of executor time to spend on defragmentation. The result exceeds {@code
+   * cycleMax} only while fragmentation pushes the process above {@code maxmemory}. Clients can
+   * fragment memory faster than {@code cycleMax} can repair, and slower commands are better than an
+   * OOM kill.
    */
   int effortPercent(long wasteBytes, long usedBytes, long reservedBytes) {
     double waste = percent(wasteBytes, usedBytes);

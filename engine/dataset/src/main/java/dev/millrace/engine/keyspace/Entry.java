@@ -38,7 +38,10 @@ public final class Entry {
   public static final int HASH = 4;
   public static final int STREAM = 6;
 
-  /** The types of plugins are numbered from here, in the order of the class path. */
+  /**
+   * The first type number for value types defined by plugins. Numbers are assigned in class path
+   * order.
+   */
   public static final int FIRST_MODULE_TYPE = 8;
 
   /** String encoding: the bytes, inside the entry. */
@@ -223,8 +226,8 @@ public final class Entry {
   }
 
   /**
-   * Writes everything before the key. Callers that shift the key do so first, since the expiry may
-   * be written where the key was.
+   * Writes the fields before the key: header, expiry and key length. If the key has to move, move
+   * it first, because the expiry may overwrite the key's old position.
    */
   static void putPrefix(
       long entry,
@@ -267,7 +270,7 @@ public final class Entry {
     Memory.putLong(entry, header | (long) inlineBytes << INLINE_SHIFT);
   }
 
-  /** Changes encoding and whether the value holds memory outside the entry. */
+  /** Sets the encoding and the flag that says whether the value owns memory outside the entry. */
   static void putEncoding(long entry, int encoding, boolean external) {
     long header = Memory.getLong(entry) & ~(0xFL << ENCODING_SHIFT) & ~EXTERNAL_BIT;
     Memory.putLong(

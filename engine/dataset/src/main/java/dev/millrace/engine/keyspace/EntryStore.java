@@ -6,8 +6,8 @@ import dev.millrace.engine.struct.BlockWalks;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Allocates, resizes and frees entries. It does not access the tables that index them, so a caller
- * that moves an entry must update those. Owned by: executor thread.
+ * Allocates, resizes and frees entries. This class never touches the hash tables, so a caller that
+ * moves an entry must update the tables. Owned by: executor thread.
  */
 final class EntryStore {
   static final int TYPES = 16;
@@ -92,8 +92,8 @@ final class EntryStore {
   }
 
   /**
-   * Makes a shallow copy of an entry under another key, with the given access bits. External memory
-   * is shared until the caller transfers or duplicates it.
+   * Makes a shallow copy of an entry under another key, with the given LRU/LFU bits. Both entries
+   * share the value's external memory until the caller transfers or duplicates that memory.
    */
   long copyUnder(long entry, long keyAddress, int keyLength, int access) {
     int inlineBytes = Entry.inlineBytes(entry);
@@ -244,7 +244,7 @@ final class EntryStore {
     return false;
   }
 
-  /** Frees only the entry, after its external memory has been transferred to another. */
+  /** Frees the entry but not the value's external memory, which another entry has taken over. */
   void freeShell(long entry) {
     memory.free(entry);
   }

@@ -62,7 +62,10 @@ class EntryTables implements AutoCloseable {
     return entries.likely(hash);
   }
 
-  /** Announces that an entry with this hash is about to be changed in place, moved or freed. */
+  /**
+   * Call before an entry with this hash is changed in place, moved or freed, so that a running
+   * snapshot gets the old content.
+   */
   void aboutToChange(long hash) {
     entries.aboutToChange(hash);
   }
@@ -175,7 +178,10 @@ class EntryTables implements AutoCloseable {
     return ownExpiring;
   }
 
-  /** Replaces an entry with its reallocated copy, and frees the old one but not its value. */
+  /**
+   * Replaces an entry with its reallocated copy and frees the old entry. The copy keeps the value's
+   * external memory.
+   */
   void relocated(long old, long moved, long hash) {
     replace(old, moved, hash);
     store.freeShell(old);
@@ -216,7 +222,10 @@ class EntryTables implements AutoCloseable {
     return averageTtlMillis;
   }
 
-  /** Whether the entry is a copy from another master, which is responsible for deleting it. */
+  /**
+   * Whether the key is a copy of another cluster master's key. Only that master may expire or evict
+   * it.
+   */
   boolean isCopy(long entry) {
     return false;
   }
@@ -226,12 +235,12 @@ class EntryTables implements AutoCloseable {
     return size();
   }
 
-  /** Visits the entries under a cursor, as {@link Dict#scan} does. */
+  /** Visits the entries at a scan cursor, as {@link Dict#scan} does. */
   long scan(long cursor, EntryVisitor visitor) {
     return entries.scan(cursor, visitor);
   }
 
-  /** Visits every entry once, in the order of the table's memory. */
+  /** Visits every entry once, in bucket order. */
   void forEach(EntryVisitor visitor) {
     entries.forEach(visitor);
   }
@@ -313,8 +322,8 @@ class EntryTables implements AutoCloseable {
   }
 
   /**
-   * Empties the tables immediately and frees their content lazily. An active snapshot walk
-   * continues over the old content.
+   * Empties the tables immediately and frees their content lazily. A running snapshot continues
+   * over the old content.
    */
   void clear(LazyFree lazyFree) {
     lazyFree.takeTables(expiring, false);

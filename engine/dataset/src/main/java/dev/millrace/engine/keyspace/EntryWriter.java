@@ -15,7 +15,10 @@ public interface EntryWriter {
    */
   void write(int database, long entry);
 
-  /** Whether the walk may advance. Entries about to be modified are written regardless. */
+  /**
+   * Whether the writer has space for more entries. If not, the snapshot pauses, but entries about
+   * to be modified are still written.
+   */
   default boolean hasRoom() {
     return true;
   }

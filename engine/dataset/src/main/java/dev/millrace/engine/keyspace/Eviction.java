@@ -20,7 +20,7 @@ final class Eviction {
   private int samples = 5;
   private int nextDatabase;
 
-  // The pool, ascending by score: the last one is the best candidate. Scores are unsigned.
+  // The eviction candidates, sorted by ascending unsigned score. The last one is the best to evict.
   private final long[] poolEntry = new long[POOL_SIZE];
   private final long[] poolHash = new long[POOL_SIZE];
   private final int[] poolDatabase = new int[POOL_SIZE];
@@ -39,7 +39,7 @@ final class Eviction {
     samples = configured;
   }
 
-  /** Clears the pool, whose scores are invalid after a policy change. */
+  /** Clears the eviction candidates, whose scores are invalid after a policy change. */
   void reset() {
     pooled = 0;
   }
@@ -88,7 +88,9 @@ final class Eviction {
     return bytes;
   }
 
-  /** Adds samples of every database to the pool; false when there is nothing to sample. */
+  /**
+   * Samples keys from every database into the candidate pool. Returns false if no key is eligible.
+   */
   private boolean sampleAll(EvictionPolicy policy) {
     boolean any = false;
     for (int i = 0; i < keyspace.databases(); i++) {

@@ -9,8 +9,8 @@ public enum ExpiryMode {
   DELETE,
 
   /**
-   * A replica's own clients, or while writes are paused: the entry is treated as absent but stays
-   * until the master deletes it.
+   * For a replica's own clients, and while writes are paused: an expired key is treated as absent,
+   * but stays until the master deletes it.
    */
   HIDE,
 

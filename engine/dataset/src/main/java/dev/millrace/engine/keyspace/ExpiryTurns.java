@@ -1,9 +1,10 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * Schedules active expiry. An initial slice runs ten times a second and measures how much has
- * expired. While a backlog remains, more slices run between executor rounds, using a share of the
- * time under load and nearly all of it when idle. Each slice is capped to bound client latency.
+ * Schedules active expiry in short time slices. One slice runs ten times a second and measures how
+ * much has expired. While many expired keys remain, extra slices run between executor loop
+ * iterations. They use a limited share of the executor's time under load, and nearly all the time
+ * when idle. Each slice is capped to limit client latency.
  *
  * <p>Owned by: executor thread.
  */
@@ -11,13 +12,16 @@ public final class ExpiryTurns {
   private static final long FIRST_SLICE_NANOS = 1_000_000;
   private static final long SLICE_NANOS_MAX = 500_000;
 
-  /** Smaller budgets are accumulated, because a slice's fixed overhead would dominate. */
+  /**
+   * Expiry waits until at least this much time budget has accrued, because a shorter run would be
+   * mostly overhead.
+   */
   private static final long SLICE_NANOS_MIN = 50_000;
 
   private final Keyspace keyspace;
   private final ActiveExpiry expiry;
 
-  /** The accrued, unspent time budget; negative after a slice has overrun it. */
+  /** The accrued, unspent time budget; negative after an expiry run took longer than allowed. */
   private long savedNanos;
 
   private long lastAccrualNanos;
@@ -27,16 +31,17 @@ public final class ExpiryTurns {
     this.expiry = expiry;
   }
 
-  /** Runs the initial slice. Called ten times a second. */
+  /** Runs the periodic active expiry cycle. Called ten times a second. */
   public void begin() {
     slice(FIRST_SLICE_NANOS);
   }
 
   /**
-   * Runs another slice if a backlog remains and the budget allows. Called after each round.
+   * Continues active expiry if it is behind and enough time budget has accrued. Called after each
+   * executor loop iteration.
    *
    * @param busy whether there were client requests since the last call
-   * @return whether a backlog still remains
+   * @return whether active expiry is still behind
    */
   public boolean goOn(boolean busy) {
     if (!expiry.isBehind()) {

@@ -9,8 +9,8 @@ import dev.millrace.engine.struct.EntryVisitor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally frees the per-slot dicts of a flushed database. An active snapshot walk continues
- * over them.
+ * Incrementally frees the dicts of a flushed cluster database, one per hash slot. A running
+ * snapshot continues to read those dicts.
  *
  * <p>Owned by: executor thread.
  */

@@ -15,7 +15,7 @@ public final class Inspection {
     this.recency = recency;
   }
 
-  /** The memory used by the entry, its value and its table slots. */
+  /** The memory used by the entry, its value and the hash table pointers to the entry. */
   public long memoryUsage(long entry) {
     int tables = Entry.hasExpiry(entry) ? 2 : 1;
     return store.bytes(entry) + tables * EntryTables.SLOT_BYTES;

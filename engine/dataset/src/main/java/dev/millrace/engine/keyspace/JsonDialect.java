@@ -3,15 +3,21 @@ package dev.millrace.engine.keyspace;
 import java.util.Locale;
 
 /**
- * The JSON module that wrote a replication stream or an AOF. Modules propagate commands as they
- * came, and give some of them different meanings. What Millrace propagates means the same in all.
+ * Identifies the JSON module that wrote a replication stream or an AOF. The modules propagate
+ * commands verbatim, but interpret some commands differently. The commands that Millrace propagates
+ * mean the same in every dialect.
  */
 public enum JsonDialect {
-  /** A command on which the dialects differ cannot be applied. */
+  /**
+   * The module is not known, so commands whose meaning depends on the dialect cannot be applied.
+   */
   UNKNOWN,
-  /** As {@link #REDIS}, but with the FPHA and JSON.MSET of release 0.2.0, which propagated them. */
+  /**
+   * Like {@link #REDIS}, except that FPHA and JSON.MSET behave as in Millrace 0.2.0, which
+   * propagated both.
+   */
   MILLRACE,
-  /** RedisJSON from 8.6 on, and the clients of this server. */
+  /** RedisJSON 8.6 and later. Also used for commands from this server's own clients. */
   REDIS,
   /** RedisJSON 8.0 to 8.4: as {@link #REDIS}, but with the path escapes of {@link #REDIS_STACK}. */
   REDIS_8_0,
@@ -20,20 +26,26 @@ public enum JsonDialect {
   /** valkey-json. */
   VALKEY;
 
-  /** The directive for a source that does not name its module. */
+  /**
+   * The directive that sets the dialect when the master or AOF does not identify its JSON module.
+   */
   public static final String DIRECTIVE = "json-source-dialect";
 
   /**
-   * The RDB aux field with the dialect of the stream after the file; without it, {@link #MILLRACE}.
+   * The RDB aux field that names the dialect of the commands that follow the RDB. The default is
+   * {@link #MILLRACE}.
    */
   public static final String AUX = "millrace-json-dialect";
 
-  /** Its name in the directive, in INFO and in the aux field. */
+  /** Returns the dialect's name as used in the configuration, in INFO and in the RDB aux field. */
   public String word() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** The dialect of that name, which a later release may have added. */
+  /**
+   * Returns the dialect with this name. An unrecognized name, perhaps from a newer release, gives
+   * {@link #UNKNOWN}.
+   */
   public static JsonDialect of(String word) {
     for (JsonDialect dialect : values()) {
       if (dialect.word().equals(word)) {

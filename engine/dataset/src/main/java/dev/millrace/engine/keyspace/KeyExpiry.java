@@ -3,8 +3,8 @@ package dev.millrace.engine.keyspace;
 /**
  * Sets, removes and enforces the expiry of one database's entries.
  *
- * <p>The expiry is stored inside the entry, so adding one may move the entry. Every method leaves
- * an entry in the table of expiring entries exactly when it has an expiry.
+ * <p>The expiry is stored inside the entry, so adding one may move the entry. Invariant: an entry
+ * is in the expiry table if and only if it has an expiry.
  *
  * <p>Owned by: executor thread.
  */
@@ -72,7 +72,7 @@ public final class KeyExpiry {
     expire(entry, keyspace.hashOf(entry));
   }
 
-  /** Deletes an entry that is past its expiry; the listener sees its key before it is freed. */
+  /** Deletes an expired entry. Notifies the {@link ExpiredListener} before freeing the entry. */
   void expire(long entry, long hash) {
     database.tables().unlink(entry, hash);
     keyspace.reportExpired(database, entry);

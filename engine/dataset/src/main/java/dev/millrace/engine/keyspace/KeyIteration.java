@@ -24,7 +24,7 @@ public final class KeyIteration {
   private final long[] batch = new long[BATCH];
   private int batched;
 
-  @SuppressWarnings("UnusedVariable") // the loads would be optimized away without it
+  @SuppressWarnings("UnusedVariable") // keeps the prefetch loads from being optimized away
   private long loaded;
 
   KeyIteration(Keyspace keyspace, Database database) {

@@ -28,7 +28,8 @@ public final class KeyMoves {
    */
   public long rename(
       long entry, long hash, Database to, long newKeyAddress, int newKeyLength, long newHash) {
-    // Must precede the copy, because an incremental snapshot stores its state in the value.
+    // Notify the snapshot before copying the entry, because the snapshot may store its progress
+    // inside the value.
     from.tables().aboutToChange(hash);
     long renamed = store.copyUnder(entry, newKeyAddress, newKeyLength, Entry.access(entry));
     from.tables().unlink(entry, hash);

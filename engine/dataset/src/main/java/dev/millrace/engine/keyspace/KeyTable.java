@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable {
   private static final int INITIAL_BUCKETS = 64;
 
-  /** A table entry. Subclasses add the interested clients. */
+  /** One key in the table. Subclasses add the clients that watch or block on the key. */
   public abstract static class Key<K extends Key<K>> {
     public final int database;
     public final long hash;
@@ -25,7 +25,7 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
     public final int length;
     @Nullable K next;
 
-    /** Made by {@link KeyTable#findOrAdd} only. */
+    /** Instances are created only through {@link KeyTable#findOrAdd}. */
     protected Key(int database, long hash, long address, int length) {
       this.database = database;
       this.hash = hash;
@@ -53,7 +53,7 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
   private @Nullable K[] buckets = buckets(INITIAL_BUCKETS);
   private int size;
 
-  /** An empty table. */
+  /** Creates an empty table. */
   public KeyTable(SlabAllocator memory, Maker<K> maker) {
     this.memory = memory;
     this.maker = maker;

@@ -8,9 +8,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All databases, plus the background work that runs in slices between commands: active expiry,
- * eviction, lazy freeing, rehashing and the snapshot walk. No pause grows with the data size (L6):
- * a slice exceeds its time budget by at most one small step.
+ * All databases, plus the background work that runs in short time slices between commands: active
+ * expiry, eviction, lazy freeing, rehashing and snapshotting. Pauses do not grow with the dataset
+ * (law L6): a slice exceeds its time budget by at most one small step.
  *
  * <p>Commands operate on a {@link Database}. The executor switches the {@link ExpiryMode} between
  * commands as needed.
@@ -179,7 +179,8 @@ public final class Keyspace implements AutoCloseable {
    * FLUSHALL: empties all databases immediately and frees the memory incrementally. Call {@link
    * Watches#flushingAll} first.
    *
-   * @param lazily false to free one slice before returning, which is enough for small databases
+   * @param lazily false to spend a short time on freeing before returning, which is enough for
+   *     small databases
    * @return the number of keys removed
    */
   public long flush(boolean lazily) {
@@ -257,7 +258,10 @@ public final class Keyspace implements AutoCloseable {
     return memory.usedBytes();
   }
 
-  /** Sets the {@link #usedBytes} level that triggers eviction, which optional allocations avoid. */
+  /**
+   * Tells the allocator at which {@link #usedBytes} eviction starts. Optional allocations, such as
+   * hash table growth, try to stay below that level.
+   */
   public void room(long bytes) {
     memory.room(bytes);
   }
@@ -291,7 +295,10 @@ public final class Keyspace implements AutoCloseable {
     return own;
   }
 
-  /** The number of keys visible to clients, which excludes {@link Slots#copies}. */
+  /**
+   * The number of keys visible to clients. Excludes keys copied from another cluster master ({@link
+   * Slots#copies}).
+   */
   public long shown(Database database) {
     return database.tables().shown();
   }
@@ -314,7 +321,10 @@ public final class Keyspace implements AutoCloseable {
     return skipped;
   }
 
-  /** Whether a writable replica's clients made changes, which are not in the replication stream. */
+  /**
+   * Whether clients have written directly to this replica. Such writes are not in the replication
+   * stream.
+   */
   public boolean hasLocalWrites() {
     return hasLocalWrites;
   }
@@ -338,14 +348,15 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * Lends a large string's bytes, which stay unchanged until returned even if the key is modified
-   * or deleted. Returns null if the caller must copy them instead.
+   * Lends a large string's bytes for reading without a copy. The bytes stay unchanged until the
+   * {@link Loan} is returned, even if the key is modified or deleted. Returns null if the caller
+   * must copy the bytes instead.
    */
   public @Nullable Loan lendString(long entry) {
     return Entry.encoding(entry) == Entry.BLOB ? memory.lend(Entry.valueAddress(entry)) : null;
   }
 
-  /** The walks of a snapshot over large strings and bit arrays. */
+  /** Returns the registry of running snapshots of large strings and bit arrays. */
   public BlockWalks blockWalks() {
     return store.blockWalks();
   }
@@ -396,8 +407,9 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * Rehashes tables for up to about {@code budgetNanos}. Paused during a snapshot, because moving a
-   * bucket emits it; the rehashing done by commands is enough then.
+   * Rehashes tables for up to about {@code budgetNanos}. Does nothing during a snapshot, because
+   * each moved bucket would have to be written to the snapshot first. The rehash steps that
+   * commands perform are enough during that time.
    *
    * @return whether more can be rehashed now
    */
@@ -454,10 +466,10 @@ public final class Keyspace implements AutoCloseable {
   /**
    * Swaps entries and memory with another keyspace in constant time. Afterwards {@code other} can
    * only be discarded with {@link SlabAllocator#abandon}. Call {@link Watches#flushingAll} before
-   * and after.
+   * and after. Each keyspace must be the sole user of its allocator.
    *
-   * @param other a keyspace with the same configuration, never snapshotted, and handed over by its
-   *     thread. Each keyspace must be the sole user of its allocator
+   * @param other a keyspace with the same configuration that was never snapshotted. Its thread must
+   *     have called {@link SlabAllocator#handOver}
    */
   public void exchange(Keyspace other) {
     if (walk != null
@@ -505,7 +517,10 @@ public final class Keyspace implements AutoCloseable {
     return expiryMode != ExpiryMode.IGNORE && clock.millis() > atMillis;
   }
 
-  /** Whether setting this expiry time expires the data immediately: it is now or in the past. */
+  /**
+   * Whether setting this expiry time would expire the data immediately, because the time is now or
+   * in the past.
+   */
   public boolean endsAtOnce(long atMillis) {
     return expiryMode != ExpiryMode.IGNORE && clock.millis() >= atMillis;
   }

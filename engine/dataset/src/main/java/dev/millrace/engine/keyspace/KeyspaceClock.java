@@ -18,7 +18,9 @@ public interface KeyspaceClock {
   /** Monotonic nanoseconds for time budgets; not frozen during a command. */
   long nanos();
 
-  /** Returns a clock that uses {@code millis} for wall time and System.nanoTime for budgets. */
+  /**
+   * Returns a clock that uses {@code millis} for wall time and System.nanoTime for elapsed time.
+   */
   static KeyspaceClock of(LongSupplier millis) {
     return of(millis, System::nanoTime);
   }

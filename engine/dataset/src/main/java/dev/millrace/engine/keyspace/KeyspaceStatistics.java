@@ -1,7 +1,7 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * Counters of the keyspace since the start or the last CONFIG RESETSTAT, as INFO names them. Owned
+ * The keyspace counters reported by INFO, counted since startup or the last CONFIG RESETSTAT. Owned
  * by: executor thread.
  */
 public final class KeyspaceStatistics {
@@ -30,7 +30,7 @@ public final class KeyspaceStatistics {
     return hits;
   }
 
-  /** keyspace_misses: read lookups that found none. */
+  /** keyspace_misses: read lookups that found no live entry. */
   public long misses() {
     return misses;
   }
@@ -45,12 +45,12 @@ public final class KeyspaceStatistics {
     return evictedKeys;
   }
 
-  /** lazyfreed_objects: entries freed in slices rather than at once. */
+  /** lazyfreed_objects: entries freed incrementally rather than at once. */
   public long lazyFreedObjects() {
     return lazyFreedObjects;
   }
 
-  /** expired_time_cap_reached_count: active expiry slices that ran out of time. */
+  /** expired_time_cap_reached_count: active expiry runs that hit their time limit. */
   public long expireTimeCapReached() {
     return expireTimeCapReached;
   }
@@ -85,7 +85,7 @@ public final class KeyspaceStatistics {
     return defragKeyMisses;
   }
 
-  /** total_active_defrag_time, here in ns: elapsed time during which passes were running. */
+  /** total_active_defrag_time, in ns: elapsed time during which defragmentation was active. */
   public long defragNanos() {
     return defragNanos;
   }
@@ -135,7 +135,9 @@ public final class KeyspaceStatistics {
     expiredFields++;
   }
 
-  /** Counts fields that a command gave an expiry in the past. */
+  /**
+   * Counts hash fields that expired immediately, because a command set an expiry time in the past.
+   */
   public void fieldsExpiredOnArrival(int fields) {
     expiredFields += fields;
   }

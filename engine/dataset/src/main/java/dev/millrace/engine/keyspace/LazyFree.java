@@ -8,21 +8,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Frees unreachable memory incrementally, so that FLUSHALL or DEL of a large value does not stall
- * the executor. Handles the tables of flushed databases and values with many allocations. Pending
- * memory still counts as used, so it is bounded by the previous usage.
+ * the executor. Handles the tables of flushed databases and values with many allocations. Queued
+ * memory still counts as used, and cannot exceed what was in use before the deletion.
  *
- * <p>A deleted value that a snapshot is still saving stays here until it is saved, so that deletion
- * needs no copy.
+ * <p>If a snapshot is still reading a deleted value, the value stays queued until the snapshot is
+ * done with it. Deleting a value therefore never requires a copy.
  *
  * <p>Owned by: executor thread.
  */
 public final class LazyFree {
-  /** An entry that needs more frees than this is freed in slices. */
+  /** A value with more allocations than this is freed incrementally. */
   public static final int EAGER_EFFORT = 64;
 
   private static final int BUCKETS_PER_STEP = 8;
 
-  /** A removed part of a value that is itself still live. */
+  /** Data that was removed from a value and must be freed, while the value itself still exists. */
   @FunctionalInterface
   public interface Remains {
     /**
@@ -34,7 +34,7 @@ public final class LazyFree {
     boolean freeSome(int effort);
   }
 
-  /** Tables that were flushed. */
+  /** The hash tables of a flushed database, waiting to be freed. */
   @FunctionalInterface
   interface Flushed {
     /** Frees some buckets and their entries; see {@link DictClear#freeStep}. */
@@ -60,7 +60,10 @@ public final class LazyFree {
   private final ArrayDeque<Table> tables = new ArrayDeque<>();
   private final LongQueue entries = new LongQueue();
 
-  /** For each value that a snapshot is still saving: its entry, and its size in bytes. */
+  /**
+   * The deleted values that a snapshot is still reading, as pairs of entry address and size in
+   * bytes.
+   */
   private final LongQueue beingSaved = new LongQueue();
 
   private final ArrayDeque<Remains> remains = new ArrayDeque<>();
@@ -94,7 +97,10 @@ public final class LazyFree {
     return true;
   }
 
-  /** Frees a part of a value (a stream's group): at once when it is small, otherwise in slices. */
+  /**
+   * Frees a part of a value, such as a stream's consumer group: at once if it is small, otherwise
+   * incrementally.
+   */
   public void release(Remains part) {
     if (part.freeSome(EAGER_EFFORT)) {
       remains.add(part);
@@ -134,7 +140,7 @@ public final class LazyFree {
   }
 
   /**
-   * Frees for at most about the given time.
+   * Frees queued memory for up to about the given time.
    *
    * @return whether more remains
    */

@@ -1,6 +1,8 @@
 package dev.millrace.engine.keyspace;
 
-/** A queue of numbers in a growing ring, so that queueing allocates nothing once it has grown. */
+/**
+ * A queue of longs in a growable ring buffer. Adding allocates only when the buffer has to grow.
+ */
 final class LongQueue {
   private long[] ring = new long[64];
   private int head;

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether unsupported types may be skipped, and counts the skipped data. The counts are
- * saved in RDB files. The skipped keys themselves are not stored (L7).
+ * Tracks whether data of unsupported types may be skipped, and counts the skipped data. The counts
+ * are saved in RDB files. To bound memory (law L7), only a few example key names are kept.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
@@ -19,7 +19,7 @@ public final class SkippedData {
   /** The directive that allows skipping. */
   public static final String DIRECTIVE = "skip-unsupported-types";
 
-  /** Appended to errors that the directive would have avoided. */
+  /** A hint appended to errors that {@link #DIRECTIVE} would have avoided. */
   public static final String HINT = "a server skips it with " + DIRECTIVE + " yes";
 
   private static final Logger LOG = LoggerFactory.getLogger(SkippedData.class);
@@ -35,7 +35,10 @@ public final class SkippedData {
     COMMANDS,
     /** A module's auxiliary data, such as the definition of a search index. */
     MODULE_DATA,
-    /** Writes of a master or an AOF that failed because the data differs, by command. */
+    /**
+     * Writes from a master or an AOF that failed because this server's data differs. Counted per
+     * command name.
+     */
     FAILED_WRITES;
 
     /** The name used in INFO and the server log. */
@@ -55,7 +58,7 @@ public final class SkippedData {
   private Map<Category, Tally> tallies = new LinkedHashMap<>();
   private boolean allowed;
 
-  /** Applies the directive, before anything is loaded. */
+  /** Sets whether unsupported types may be skipped. Call before loading any data. */
   public void allow(boolean value) {
     allowed = value;
   }
@@ -64,7 +67,7 @@ public final class SkippedData {
     return allowed;
   }
 
-  /** Counts one item. {@code keyLength} is 0 if it has no key. */
+  /** Counts one skipped item. {@code keyLength} is 0 if the item has no key. */
   public void count(Kind kind, String type, long keyAddress, int keyLength) {
     Tally tally = tally(kind, type.replace(' ', '-'));
     tally.count++;
@@ -129,7 +132,7 @@ public final class SkippedData {
     }
   }
 
-  /** Replaces the bytes that would break a line of INFO. */
+  /** Formats a key for INFO, replacing the bytes that would break INFO's line format. */
   private static String printable(long address, int length) {
     StringBuilder text = new StringBuilder();
     for (byte octet : Memory.bytes(address, Math.min(length, EXAMPLE_BYTES_MAX))) {
@@ -147,7 +150,7 @@ public final class SkippedData {
         .sum();
   }
 
-  /** One line for each kind and type. */
+  /** Returns one summary line for each combination of {@link Kind} and type name. */
   public List<String> lines() {
     return tallies.entrySet().stream().map(each -> line(each.getKey(), each.getValue())).toList();
   }
@@ -161,12 +164,14 @@ public final class SkippedData {
             UserData.forLog(String.join(" ", tally.examples)));
   }
 
-  /** After a load: logs every count that has grown. */
+  /** Logs every count that has grown since it was last logged. Call after loading a dataset. */
   public void logTotals() {
     logGrownBy(1);
   }
 
-  /** While a stream is applied: logs the counts that are new or have grown tenfold. */
+  /**
+   * Logs the counts that are new or have grown tenfold. Call while applying a replication stream.
+   */
   public void logGrowth() {
     if (!tallies.isEmpty()) {
       logGrownBy(10);

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * insert and kept until a flush; the inherited main table stays empty. All slots share one expiry
  * table.
  *
- * <p>With so many dicts, their metadata tends to miss the CPU cache, so it is kept small. A lookup
- * reads one long per slot. Only inserts and removals load the slot's full state, one off-heap cache
- * line, into the shared flyweight.
+ * <p>With 16,384 dicts, the per-slot metadata must be small to stay in the CPU cache. A lookup
+ * therefore reads only one long of metadata. Inserts and removals load the slot's full state (one
+ * off-heap cache line) into a shared {@link Dict} flyweight.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +33,9 @@ final class SlotTables extends EntryTables {
   private final EntryKeys keys;
   private final DictWalks walks = new DictWalks();
 
-  /** The flyweight, bound to the most recently loaded slot. */
+  /**
+   * The one {@link Dict} object that all hash slots share, bound to the most recently loaded slot.
+   */
   private final Dict dict;
 
   /** An array of {@link Dict#store} states, one per slot; zeroed for a slot without a dict. */
@@ -98,7 +100,8 @@ final class SlotTables extends EntryTables {
     if (table != 0) {
       return PackedTable.find(table, keys, keyAddress, keyLength, hash);
     }
-    // Do not rebind the flyweight: the caller may be a visitor that is scanning another slot.
+    // Do not load this slot into the shared Dict, because the caller may be scanning another slot
+    // with it.
     long state = stateOf(hash);
     return Dict.isStored(state) ? Dict.findStored(state, keys, keyAddress, keyLength, hash) : 0;
   }
@@ -195,7 +198,10 @@ final class SlotTables extends EntryTables {
     return counts.all() - copies.stream().mapToLong(counts::of).sum();
   }
 
-  /** The cursor's low bits are the slot, and its high bits are the cursor in that slot's dict. */
+  /**
+   * Runs one SCAN step. The cursor's low bits are the hash slot, and its high bits are the cursor
+   * within that slot's dict.
+   */
   @Override
   long scan(long cursor, EntryVisitor visitor) {
     int slot = (int) cursor & SlotHashing.SLOTS - 1;
@@ -223,7 +229,7 @@ final class SlotTables extends EntryTables {
     }
   }
 
-  /** Visits the entries of one slot under a cursor, as {@link Dict#scan} does. */
+  /** Visits the entries at a scan cursor within one hash slot, as {@link Dict#scan} does. */
   long scan(int slot, long cursor, EntryVisitor visitor) {
     return counts.of(slot) == 0 ? 0 : loadDict(state(states, slot)).scan(cursor, visitor);
   }
@@ -241,7 +247,10 @@ final class SlotTables extends EntryTables {
     }
   }
 
-  /** May return 0 if most keys are copies from another master. */
+  /**
+   * Returns a random entry, skipping keys copied from another master. May return 0 if most keys are
+   * such copies.
+   */
   @Override
   long sample(boolean expiringOnly, RandomGenerator random) {
     for (int tries = 0; tries < SAMPLE_TRIES; tries++) {
@@ -261,7 +270,10 @@ final class SlotTables extends EntryTables {
     return loadDict(state(states, slot)).randomEntry(random);
   }
 
-  /** The slot distribution is unknown, so reserve the average over all slots, a lower bound. */
+  /**
+   * Presizes each slot's dict for the average key count over all slots. That is a low estimate, but
+   * the real distribution is unknown.
+   */
   @Override
   void reserve(long all, long withExpiry) {
     super.reserve(0, withExpiry);
@@ -283,7 +295,10 @@ final class SlotTables extends EntryTables {
     return more || !rehashing.isEmpty();
   }
 
-  /** The position is encoded like the cursor of {@link #scan(long, EntryVisitor)}. */
+  /**
+   * Defragments one bucket. The position is encoded like the cursor of {@link #scan(long,
+   * EntryVisitor)}.
+   */
   @Override
   long compactEntries(long position, BlockMover mover, Relocation relocation) {
     int slot = (int) position & SlotHashing.SLOTS - 1;
@@ -296,7 +311,8 @@ final class SlotTables extends EntryTables {
         return next << SlotHashing.SLOT_BITS | slot;
       }
     }
-    // The inherited table is one empty bucket, but it too would keep a slab in use.
+    // Finally defragment the unused main table, because even its single empty bucket would keep a
+    // slab in use.
     return slot + 1 < SlotHashing.SLOTS ? slot + 1 : super.compactEntries(0, mover, relocation);
   }
 

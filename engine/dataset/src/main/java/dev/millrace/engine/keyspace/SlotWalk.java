@@ -10,8 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A point-in-time snapshot of all hash slots. Starting it takes constant time, because each slot's
- * walk starts lazily: on the slot's first change, or when this walk reaches it.
+ * A point-in-time snapshot of all hash slots. Starting the snapshot takes constant time, because
+ * each slot is set up lazily: just before the slot's first change, or when the snapshot reaches the
+ * slot.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +34,10 @@ final class SlotWalk implements Walk {
     this.whenEnded = whenEnded;
   }
 
-  /** Must be called before the slot is modified. */
+  /**
+   * Starts the snapshot of one hash slot, unless already started. Must be called before the slot is
+   * modified.
+   */
   void begin(int changing) {
     if (ended || begun.get(changing)) {
       return;

@@ -21,8 +21,8 @@ final class StringChange {
    * Converts the string to raw bytes and zero-pads it to at least {@code newLength}. The caller may
    * then write to {@code [from, newLength)}.
    *
-   * @return the same entry, or a new one that owns the value; the caller must then replace the old
-   *     entry in the tables and free it without its value
+   * @return the same entry, or a new entry that has taken over the value. For a new entry, the
+   *     caller must update the tables and free the old entry, but not the value
    */
   long reserve(long entry, long from, long newLength) {
     long oldLength = Entry.valueLength(entry);

@@ -5,7 +5,10 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.BlockWalks;
 
-/** Strings: only a {@link Entry#BLOB} holds memory outside its entry. Owned by: executor thread. */
+/**
+ * The {@link ValueType} for strings. Only a {@link Entry#BLOB} string owns memory outside its
+ * entry. Owned by: executor thread.
+ */
 final class StringType implements ValueType {
   private final SlabAllocator memory;
   private final BlockWalks walks;

@@ -37,7 +37,7 @@ record AllocationSite(String text) {
           AllocationSite.class.getName());
   private static final ConcurrentHashMap<Long, AllocationSite> KNOWN = new ConcurrentHashMap<>();
 
-  /** The site of the caller's caller. */
+  /** Returns the current call site, skipping the allocator's own stack frames. */
   static AllocationSite here() {
     long key =
         WALKER.walk(frames -> {

@@ -3,11 +3,11 @@ package dev.millrace.engine.memory;
 import java.util.function.LongPredicate;
 
 /**
- * Moves blocks out of sparse slabs for a compaction, and counts them. The caller replaces every
- * reference to a block that has moved.
+ * Moves blocks out of sparse slabs during defragmentation, and counts the moves. The caller updates
+ * every reference to a moved block.
  *
- * <p>Large blocks never move. They share no page, so freeing one returns its memory at once, and
- * they are the only blocks that are lent to other threads.
+ * <p>Large blocks never move, for two reasons. They share no pages, so they cause no fragmentation.
+ * They are also the only blocks that other threads may be reading ({@link Loan}).
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -23,22 +23,28 @@ public final class BlockMover {
     this.chosen = chosen;
   }
 
-  /** Moves the blocks whose slabs can be emptied. */
+  /** Creates a mover that moves only the blocks of slabs that can be emptied. */
   public static BlockMover ofSparseSlabs(SlabAllocator memory) {
     return new BlockMover(memory, memory::worthMoving);
   }
 
-  /** Moves every block that can move, so that the checked mode finds any stale reference. */
+  /**
+   * Creates a mover that moves every movable block, so that memory checking ({@link
+   * Memory#CHECKED}) finds any stale reference.
+   */
   public static BlockMover ofAllSlabs(SlabAllocator memory) {
     return new BlockMover(memory, block -> true);
   }
 
-  /** Moves a block if it should move; returns its address, old or new. */
+  /** Moves a block if {@link #shouldMove} selects it. Returns the block's current address. */
   public long compact(long block) {
     return shouldMove(block) ? move(block) : block;
   }
 
-  /** The check of {@link #compact}, for callers that must read a block to find its references. */
+  /**
+   * Whether {@link #compact} would move the block. For callers that must read the block before the
+   * move to find the references to it.
+   */
   public boolean shouldMove(long block) {
     if (!LargeBlocks.isLarge(block) && chosen.test(block)) {
       return true;
@@ -54,7 +60,10 @@ public final class BlockMover {
     return memory.move(block);
   }
 
-  /** Compacts the block whose only reference is the long at {@code reference}. */
+  /**
+   * Like {@link #compact}, and also updates the block's only pointer, stored at address {@code
+   * reference}.
+   */
   public void compactAt(long reference) {
     long block = Memory.getLong(reference);
     if (shouldMove(block)) {

@@ -10,8 +10,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checked-mode state of one {@link SlabAllocator}: block lengths, allocation sites, guard
- * bytes, and a quarantine that delays the reuse of freed blocks.
+ * The state for detecting memory errors in one {@link SlabAllocator} (see {@link Memory#CHECKED}):
+ * block lengths, allocation sites, guard bytes, and a quarantine that delays the reuse of freed
+ * blocks.
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -75,7 +76,7 @@ final class CheckedHeap {
     return block;
   }
 
-  /** Returns the length that the block was allocated with. */
+  /** Frees a block and returns the length that it was allocated with. */
   long free(long block) {
     requireOwner();
     Shadow shadow = shadow(block);
@@ -112,7 +113,8 @@ final class CheckedHeap {
     long block = quarantine.remove();
     Shadow shadow = shadow(block);
     quarantinedBytes -= shadow.blockBytes;
-    // Catches writes after free through segments and buffers, which bypass the access checks.
+    // Detect writes after free that went through a MemorySegment or ByteBuffer, which bypass the
+    // access checks.
     if (Memory.rawLong(block) != 0xDDDDDDDDDDDDDDDDL) {
       throw shadow.fault(block, 8);
     }
@@ -123,7 +125,10 @@ final class CheckedHeap {
     return shadow(block).requestedBytes(block);
   }
 
-  /** Accepts accesses up to the usable length, and returns that. */
+  /**
+   * Extends a block's valid range from its requested length to its usable length. Returns the
+   * usable length.
+   */
   long widen(long block) {
     long usable = usableBytesFor(requestedBytes(block));
     shadow(block).widen(block, usable);

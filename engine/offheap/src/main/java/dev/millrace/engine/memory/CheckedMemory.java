@@ -5,8 +5,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checked mode's map from each page of the address space to its {@link Shadow}. Ranges adopted
- * from other allocators may be unaligned and are kept in a separate sorted map.
+ * Maps each page of the address space to its {@link Shadow}, so that {@link Memory#CHECKED} mode
+ * can validate accesses. Externally allocated ranges may be unaligned and are kept in a separate
+ * sorted map.
  *
  * <p>Thread-safe. Registration takes a lock. Lookups need none, because a range is registered
  * before its address is published.
@@ -20,7 +21,7 @@ final class CheckedMemory {
   /** A two-level page table for a 48-bit address space; leaves are created on demand. */
   private static final @Nullable Leaf[] PAGES = new Leaf[Memory.CHECKED ? 1 << ROOT_BITS : 0];
 
-  /** The shadows of 2^18 consecutive pages. */
+  /** A page table leaf, with the {@link Shadow} of each of 2^18 consecutive pages. */
   private static final class Leaf {
     final @Nullable Shadow[] shadows = new Shadow[1 << LEAF_BITS];
   }
@@ -29,7 +30,10 @@ final class CheckedMemory {
 
   private CheckedMemory() {}
 
-  /** Throws unless the range lies inside one live allocation, region or adopted range. */
+  /**
+   * Throws unless the range lies inside one live allocation, {@link Region} or range registered by
+   * {@link Memory#adopt}.
+   */
   static void require(long address, long bytes) {
     if (bytes == 0) {
       return;
@@ -40,7 +44,10 @@ final class CheckedMemory {
     }
   }
 
-  /** A simulated crash unmaps memory and leaves its shadows, and malloc may reuse the addresses. */
+  /**
+   * Whether the range was registered by {@link Memory#adopt}. Such a range can overlap a stale
+   * {@link Shadow}, because malloc may reuse addresses that a simulated crash has unmapped.
+   */
   private static boolean isAdopted(long address, long bytes) {
     Map.Entry<Long, Shadow> adopted = ADOPTED.floorEntry(address);
     return adopted != null && adopted.getValue().holds(address, bytes);
@@ -59,7 +66,9 @@ final class CheckedMemory {
     throw shadow.fault(address, bytes);
   }
 
-  /** Returns the shadow of the current or most recent allocation at the address. */
+  /**
+   * Returns the {@link Shadow} that tracks the current or most recent allocation at the address.
+   */
   static @Nullable Shadow shadowOf(long address) {
     long page = address >>> PAGE_BITS;
     if (page >>> (LEAF_BITS + ROOT_BITS) != 0) {

@@ -141,7 +141,7 @@ public final class Decimal {
     return end + 1;
   }
 
-  /** The text as an array. Allocates. */
+  /** Returns the decimal text in a newly allocated array. */
   public static byte[] bytes(long value) {
     return Long.toString(value).getBytes(StandardCharsets.US_ASCII);
   }

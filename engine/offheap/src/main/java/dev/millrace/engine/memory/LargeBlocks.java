@@ -51,7 +51,7 @@ final class LargeBlocks {
     return rawLong(block - HEADER_BYTES);
   }
 
-  /** Total page-rounded size of all blocks. */
+  /** Total size of all blocks, each rounded up to whole pages. */
   long reservedBytes() {
     return reservedBytes;
   }
@@ -125,7 +125,10 @@ final class LargeBlocks {
     shared.trim();
   }
 
-  /** Unmaps everything. Mappings with lent blocks are unmapped when the last loan is returned. */
+  /**
+   * Unmaps everything. Memory that other threads are still reading is unmapped when the last {@link
+   * Loan} is returned.
+   */
   void unmapAll() {
     unmapUnlent();
     reservedBytes = 0;
@@ -146,7 +149,8 @@ final class LargeBlocks {
   }
 
   /**
-   * Starts prefaulting the mapping for a future table, if the table needs huge pages.
+   * Starts prefaulting memory for a hash table that will be allocated soon, if the table needs huge
+   * pages.
    *
    * @return true if the table can be allocated without waiting
    */
@@ -155,7 +159,10 @@ final class LargeBlocks {
     return pageBytes < Pages.HUGE_PAGE_BYTES || prepared.prepare(pageBytes);
   }
 
-  /** Whether a block of this size may stay in its slot, or in its own mapping if place is 0. */
+  /**
+   * Whether a block resized to {@code pageBytes} can stay where it is. {@code place} is the size of
+   * the block's slot, or 0 for a dedicated mapping.
+   */
   private static boolean suits(long place, long pageBytes) {
     return place == 0
         ? pageBytes > SharedRegions.PLACE_BYTES_MAX / SMALLEST_PART

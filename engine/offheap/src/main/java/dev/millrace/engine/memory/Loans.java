@@ -7,10 +7,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents lent blocks from being freed or unmapped until they are returned (L3).
+ * Tracks the blocks that other threads read in place, and keeps each block from being freed or
+ * unmapped until its {@link Loan} is returned (law L3).
  *
- * <p>At most {@link #BLOCKS_MAX} are lent at a time, so a linear scan is cheaper than copying a
- * block.
+ * <p>Lookups scan all loans. With at most {@link #BLOCKS_MAX} loans, that is still cheaper than
+ * copying a block.
  *
  * <p>Owned by: the thread of its allocator; {@link #holderLeft} is thread-safe.
  */
@@ -62,7 +63,10 @@ final class Loans {
     return firstOut(current, address, bytes) != null || firstOut(orphaned, address, bytes) != null;
   }
 
-  /** Frees a block. If it is lent, the first {@link #settle} after its return frees it. */
+  /**
+   * Frees a block. For a lent block, the free is deferred until {@link #settle} finds the loan
+   * returned.
+   */
   void free(long block) {
     Loan loan = loanOf(block);
     if (loan == null) {

@@ -4,7 +4,7 @@ import java.lang.management.ManagementFactory;
 
 /** How much memory the machine has. Stateless; any thread. */
 public final class MachineMemory {
-  /** Read once, because the JVM reads several cgroup files for it. */
+  /** Cached, because the JVM reads several cgroup files to compute this value. */
   private static final long TOTAL_BYTES = readTotalBytes();
 
   private MachineMemory() {}

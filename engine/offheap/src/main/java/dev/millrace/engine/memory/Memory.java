@@ -22,7 +22,10 @@ import sun.misc.Unsafe;
  */
 @SuppressWarnings("removal")
 public final class Memory {
-  /** Enables the checked mode. A constant, so the JIT compiler removes the checks when false. */
+  /**
+   * Whether every access is validated (checked mode). A constant, so the JIT compiler removes the
+   * checks when false.
+   */
   public static final boolean CHECKED = Boolean.getBoolean("millrace.memory.checked");
 
   private static final Unsafe UNSAFE = theUnsafe();
@@ -115,21 +118,25 @@ public final class Memory {
   }
 
   /**
-   * Prefetches two cache lines of each block, and returns a meaningless sum of the loaded values.
-   * The loop is tight enough for the CPU to overlap all loads.
+   * Prefetches two cache lines of each block. The loop is tight enough for the CPU to overlap all
+   * loads. The result is the sum of the loaded values, and has no meaning.
    */
   public static long loadAhead(long[] blocks, int count) {
     long mixture = 0;
     for (int i = 0; i < count; i++) {
       long block = blocks[i];
-      // The line after a short block may be unmapped, so read it only within the same page.
+      // Read the second cache line only if it is in the same page, because the next page may be
+      // unmapped.
       long next = (block + LINE_BYTES) & -LINE_BYTES;
       mixture += getLong(block) + rawLong((next & PAGE_MASK) == 0 ? block : next);
     }
     return mixture;
   }
 
-  /** The raw accessors skip the checked mode; for already checked ranges and for the allocator. */
+  /**
+   * The raw accessors never validate the address. They are for the allocator and for ranges that
+   * are already validated.
+   */
   static byte rawByte(long address) {
     return UNSAFE.getByte(address);
   }
@@ -256,7 +263,10 @@ public final class Memory {
     return Long.compare(aBytes, bBytes);
   }
 
-  /** Index of the first byte that differs, or -1 when the two ranges of one length are equal. */
+  /**
+   * Returns the index of the first byte at which two equally long ranges differ, or -1 if they are
+   * equal.
+   */
   public static long mismatch(long a, long b, long bytes) {
     if (CHECKED) {
       CheckedMemory.require(a, bytes);
@@ -383,15 +393,16 @@ public final class Memory {
 
   /**
    * Wraps the range in a big-endian direct buffer. Allocates, so avoid it on the hot path. The
-   * buffer does not keep the memory alive, and bypasses the checked mode.
+   * buffer does not keep the memory alive, and its accesses are not validated in {@link #CHECKED}
+   * mode.
    */
   public static ByteBuffer view(long address, int bytes) {
     return segment(address, bytes).asByteBuffer();
   }
 
   /**
-   * Registers an externally allocated range, such as a network buffer, with the checked mode so
-   * that it may be accessed. Does nothing if the mode is off. Any thread.
+   * Registers an externally allocated range, such as a network buffer, so that {@link #CHECKED}
+   * mode allows access to the range. Does nothing if that mode is off. Any thread.
    */
   public static void adopt(long address, long bytes) {
     if (CHECKED) {

@@ -1,9 +1,9 @@
 package dev.millrace.engine.memory;
 
 /**
- * Thrown when the OS refuses an allocation, or it would use too much of the Java heap. Unlike heap
- * exhaustion, this aborts only the current operation, because smaller allocations may still
- * succeed.
+ * Thrown when the OS refuses an allocation, or when an operation would use too much of the Java
+ * heap. Unlike heap exhaustion, this aborts only the current operation, because smaller allocations
+ * may still succeed.
  */
 public final class MemoryRefusedError extends OutOfMemoryError {
   private static final long serialVersionUID = 1;

@@ -95,8 +95,8 @@ public final class Pages {
     long rounded = roundUp(bytes);
     long result = MUNMAP.call(address, rounded);
     if (result == NO_MEMORY) {
-      // Splitting the mapping would exceed the limit on mappings. Release the memory and leak only
-      // the address space.
+      // munmap would have to split the mapping, and the kernel's limit on mappings is reached.
+      // Release the memory and leak only the address space.
       discard(address, rounded);
       return;
     }
@@ -129,7 +129,10 @@ public final class Pages {
     return true;
   }
 
-  /** Remaps pages onto an existing mapping of the new length, without copying them. */
+  /**
+   * Moves a mapping's pages to {@code to} without copying them. The target must already be mapped
+   * with length {@code newBytes}.
+   */
   static void moveOver(long from, long oldBytes, long to, long newBytes) {
     long result =
         MREMAP.call(

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Huge-page mappings that a background thread maps and prefaults. The kernel zeroes a page on first
  * touch, which takes about 0.25 ms for a huge page, or 5 ms if a hypervisor must back it first.
- * That would stall the executor (L6), especially for a new table of many pages.
+ * That would stall the executor (law L6), especially for a new hash table of many pages.
  *
  * <p>At most {@link #KEPT} unused mappings are kept; a new one evicts an older one.
  *
@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class PreparedPages {
   private static final int KEPT = 3;
 
-  /** Bytes prefaulted per task, so that a large table does not delay a slab chunk. */
+  /**
+   * Bytes prefaulted per background task, so that a large hash table does not hold up the
+   * prefaulting of slab memory.
+   */
   private static final long TURN_BYTES = 4 * Pages.HUGE_PAGE_BYTES;
 
   private static final boolean HUGE_PAGES =
@@ -33,7 +36,10 @@ final class PreparedPages {
   private int turn;
   private boolean used;
 
-  /** A mapping being prefaulted. Once it is ready, the state holds its address. */
+  /**
+   * A mapping that is being prefaulted. When prefaulting is done, {@code state} holds the mapping's
+   * address.
+   */
   private static final class Mapping {
     private static final long UNDERWAY = 0;
     private static final long CANCELLED = 1;
@@ -46,10 +52,10 @@ final class PreparedPages {
     }
 
     /**
-     * Takes ownership of the mapping.
+     * Takes ownership of the mapping. An unfinished mapping is cancelled, and the background thread
+     * unmaps it.
      *
-     * @return its address, or 0 if mmap failed or it is not ready; the background thread then
-     *     unmaps it
+     * @return the address, or 0 if mmap failed or the mapping is unfinished
      */
     long takeOver() {
       long address = state.getAndSet(CANCELLED);
@@ -78,7 +84,8 @@ final class PreparedPages {
 
     private void touch(long address, long from) {
       long to = Math.min(bytes, from + TURN_BYTES);
-      // Touch the pages, because populating by madvise would block the owner's mmap calls.
+      // Write to each page, because prefaulting with madvise would block the allocator's mmap
+      // calls.
       for (long at = from; at < to && state.get() == UNDERWAY; at += Pages.PAGE_BYTES) {
         Memory.rawPutLong(address + at, 0);
       }
@@ -90,7 +97,9 @@ final class PreparedPages {
     }
   }
 
-  /** Prefaulting is disabled in a simulation, because it runs on a shared kernel thread. */
+  /**
+   * Disables prefaulting in a simulation, because prefaulting uses a real, shared kernel thread.
+   */
   PreparedPages(Environment environment) {
     preparesAhead = environment.hasKernelThreads();
   }
@@ -98,7 +107,7 @@ final class PreparedPages {
   /**
    * Starts prefaulting a mapping of this size, unless one is ready or in progress.
    *
-   * @return true if there is nothing to wait for: it is ready, or mmap failed
+   * @return true if there is nothing to wait for, because the mapping is ready or mmap failed
    */
   boolean prepare(long bytes) {
     if (!preparesAhead) {
@@ -131,7 +140,8 @@ final class PreparedPages {
       Mapping mapping = kept[i];
       if (mapping != null && mapping.bytes == bytes) {
         if (bytes == Pages.HUGE_PAGE_BYTES && !mapping.isDone()) {
-          // Keep it for the next chunk; cancelling would waste the kernel's work of zeroing it.
+          // Leave the unfinished mapping for the next request. Cancelling would waste the kernel's
+          // work of zeroing the page.
           return map(bytes);
         }
         kept[i] = null;
@@ -142,7 +152,10 @@ final class PreparedPages {
     return map(bytes);
   }
 
-  /** Unmaps unused table mappings on the background thread. */
+  /**
+   * Unmaps, on the background thread, the mappings that were prefaulted for hash tables but never
+   * used.
+   */
   void releaseTables() {
     for (int i = 0; i < KEPT; i++) {
       Mapping mapping = kept[i];

@@ -27,7 +27,7 @@ public final class RealParser {
   /** Fixed-point precision: 5^{@link #POWER_MIN} needs 795 leading zero bits plus 128 more. */
   private static final int INVERSE_BITS = 1024;
 
-  /** The highest 128 bits of each power of five, high word first. */
+  /** Lookup table of the highest 128 bits of each power of five, high word first. */
   private static final long[] FIVES = fives();
 
   private double value;
@@ -35,8 +35,9 @@ public final class RealParser {
   private boolean outOfRange;
 
   /**
-   * Derives each power from the previous one, to keep startup fast. Repeated truncating division
-   * gives the same result as a single division.
+   * Builds the table of powers of five. Each power is derived from the previous one, to keep
+   * startup fast. This loses no precision: repeated truncating division gives the same result as a
+   * single division.
    */
   private static long[] fives() {
     long[] table = new long[2 * (POWER_MAX - POWER_MIN + 1)];
@@ -49,7 +50,8 @@ public final class RealParser {
     BigInteger inverse = BigInteger.ONE.shiftLeft(INVERSE_BITS);
     for (int q = -1; q >= POWER_MIN; q--) {
       inverse = inverse.divide(five);
-      // Round up where the product may be exact, so that it never underestimates.
+      // Round the table entry up for q >= -27. There the true product may be exact, and the
+      // computed product must not fall below it.
       put(table, q, inverse, q >= -27 ? 1 : 0);
     }
     return table;

@@ -105,7 +105,7 @@ public final class RealText {
     return (int) (at - to);
   }
 
-  /** The text as a string. Allocates. */
+  /** Formats a value as a newly allocated string. */
   public static String text(double value) {
     try (Region scratch = new Region(MAX_LENGTH)) {
       int length = write(value, scratch.address());
@@ -121,7 +121,8 @@ public final class RealText {
   }
 
   /**
-   * Formats m / 2^k (m below 2^53, k below 70) by scaling it by 10^p and rounding to an integer.
+   * Formats a fractional value in [1e-5, 1e17) with exact integer arithmetic. The value is m / 2^k
+   * with m below 2^53 and k below 70; it is scaled by a power of ten and rounded to 17 digits.
    */
   private static long exact(double size, long to) {
     long bits = Double.doubleToRawLongBits(size);
@@ -149,7 +150,10 @@ public final class RealText {
     return layOut(digits, count, exponent, to);
   }
 
-  /** Returns the decimal exponent. Each literal below is slightly above its exact power of ten. */
+  /**
+   * Returns the decimal exponent. The comparisons are exact, because each double literal rounds to
+   * slightly above its power of ten.
+   */
   private static int exponent(double size) {
     if (size >= 1) {
       return Decimal.length((long) size) - 1;
@@ -186,7 +190,10 @@ public final class RealText {
     return half > 0 || (half == 0 && (whole & 1) != 0) ? whole + 1 : whole;
   }
 
-  /** Formats digits like %g. They have no trailing zeros, and the first has weight 10^exponent. */
+  /**
+   * Writes a number in printf's %g layout. {@code digits} has no trailing zeros, and its first
+   * digit has the weight 10^exponent.
+   */
   private static long layOut(long digits, int count, int exponent, long to) {
     if (exponent < -4 || exponent >= DIGITS) {
       return layOutScientific(digits, count, exponent, to);

@@ -4,15 +4,18 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A dedicated memory mapping, such as an I/O buffer. Initially zeroed, and registered with the
- * checked mode until {@link #close()}.
+ * A dedicated memory mapping, such as an I/O buffer. Initially zeroed. {@link Memory#CHECKED} mode
+ * allows access to the region until {@link #close()}.
  *
  * <p>Owned by: its holder; any thread may create, read, write and close it.
  */
 public final class Region implements AutoCloseable {
   private static final int LINE_BYTES = 64;
 
-  /** A prime, so that regions that are created in pairs or triples still use every offset. */
+  /**
+   * Number of start offsets that {@link #staggered} cycles through. A prime, so that regions
+   * created in pairs or triples still use every offset.
+   */
   private static final int OFFSETS = 53;
 
   private static final AtomicInteger STAGGERED = new AtomicInteger();
@@ -42,15 +45,15 @@ public final class Region implements AutoCloseable {
   }
 
   /**
-   * Creates a region that starts at a varying offset in its first page. Use it for numerous buffers
-   * of which only the first bytes are used; if page-aligned, they would compete for the same cache
-   * sets.
+   * Creates a region that starts at a varying offset in its first page. Use this when there are
+   * many buffers and only their first bytes are used. Page-aligned buffers would compete for the
+   * same CPU cache sets.
    */
   public static Region staggered(long bytes) {
     return new Region(bytes, LINE_BYTES * Math.floorMod(STAGGERED.getAndIncrement(), OFFSETS));
   }
 
-  /** Maps a new, empty region and closes this one, which stays usable if the mapping is refused. */
+  /** Maps a new, empty region and closes this one. If mmap fails, this region stays open. */
   public Region exchange(long newBytes) {
     Region next = new Region(newBytes);
     close();

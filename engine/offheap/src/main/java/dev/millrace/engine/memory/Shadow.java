@@ -4,18 +4,21 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checked mode's metadata for a range of pages: a slab, or a single block or region. It
- * outlives the memory as a tombstone for diagnosing use after free, until the pages are reused.
+ * Allocation metadata that {@link Memory#CHECKED} mode keeps for a range of pages: a slab, a single
+ * block or a {@link Region}. The metadata remains after the memory is freed, to diagnose use after
+ * free, until the pages are reused.
  *
- * <p>Owned by: the thread that allocates and frees. Other threads read it in {@link #holds}, and
- * see the state as of the publication of the address.
+ * <p>Owned by: the thread that allocates and frees. Other threads call {@link #holds}, and see at
+ * least the state from when the address was published to them.
  */
 final class Shadow {
   private static final byte NEVER = 0;
   private static final byte LIVE = 1;
   private static final byte FREED = 2;
 
-  /** The allocator it belongs to, null for a region or an adopted range. */
+  /**
+   * The allocator that owns the memory; null for a {@link Region} or an externally allocated range.
+   */
   final @Nullable Object owner;
 
   final long first;
@@ -37,9 +40,10 @@ final class Shadow {
     this.freed = new AllocationSite[capacity];
   }
 
-  /** Creates the shadow of a single live range. */
+  /** Creates the metadata for a single live allocation. */
   static Shadow single(@Nullable Object owner, long address, long bytes) {
-    // The huge block size makes accesses past the end count as out of bounds rather than wild.
+    // With this huge block size, an access past the end is reported as OUT_OF_BOUNDS instead of
+    // WILD_ACCESS.
     Shadow shadow = new Shadow(owner, address, 1L << 47, 1);
     shadow.allocate(address, bytes, AllocationSite.here());
     return shadow;
@@ -76,7 +80,7 @@ final class Shadow {
     return requested[requireLive(address, "used as a block")];
   }
 
-  /** Accepts accesses up to the usable length from now on. */
+  /** Extends a block's valid range to its usable length. */
   void widen(long address, long usable) {
     bounds[requireLive(address, "used as a block")] = usable;
   }
@@ -93,7 +97,7 @@ final class Shadow {
     }
   }
 
-  /** Passes the site and the length of each live block. */
+  /** Calls {@code leak} with the allocation site and length of each live block. */
   void forEachLive(BiConsumer<@Nullable AllocationSite, Long> leak) {
     for (int i = 0; i < states.length; i++) {
       if (states[i] == LIVE) {

@@ -160,7 +160,10 @@ final class SharedRegions {
     }
   }
 
-  /** Unmaps all regions without lent blocks, even if in use. No allocation may follow. */
+  /**
+   * Unmaps every region, even with live blocks, unless the region has an outstanding {@link Loan}.
+   * No allocation may follow.
+   */
   void unmapAllBut(Loans loans) {
     long region = all.first();
     while (region != 0) {

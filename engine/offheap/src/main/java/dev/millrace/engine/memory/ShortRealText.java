@@ -3,11 +3,11 @@ package dev.millrace.engine.memory;
 import java.math.BigInteger;
 
 /**
- * Doubles as short text that reads back as the same double ({@code 0.1}), as Redis 7.2 and later
- * write them. Allocates nothing. Stateless; any thread.
+ * Formats doubles as short text that parses back to the same value ({@code 0.1}), like Redis 7.2
+ * and later. Allocates nothing. Stateless; any thread.
  *
- * <p>The digits come from Loitsch's Grisu2, as in Redis. For about one double in a thousand it
- * yields one digit more than necessary, so {@link Double#toString} would not give the same replies.
+ * <p>The digits come from Loitsch's Grisu2, as in Redis. For about one double in a thousand, Grisu2
+ * yields one digit more than necessary, so {@link Double#toString} would not match Redis's replies.
  */
 public final class ShortRealText {
   /** The longest text: a minus, 18 digits and seven zeros. */
@@ -17,14 +17,15 @@ public final class ShortRealText {
   private static final double WHOLE_MAX = 0x1p62;
   private static final double LOG10_OF_2 = 0.30102999566398114;
 
-  // Every eighth power of ten, as a 64-bit significand and a binary exponent.
+  // Lookup table of every eighth power of ten, as a 64-bit significand and a binary exponent.
   private static final int FIRST_POWER = -348;
   private static final int POWER_STEP = 8;
   private static final int POWER_COUNT = 87;
   private static final long[] SIGNIFICANDS = new long[POWER_COUNT];
   private static final int[] EXPONENTS = new int[POWER_COUNT];
 
-  // After scaling, the whole part fits 32 bits and the fraction can be multiplied by ten.
+  // Target range of the binary exponent after scaling. In this range the integer part fits in 32
+  // bits, and the fraction can be multiplied by ten without overflow.
   private static final int SCALED_EXPONENT_MIN = -60;
   private static final int SCALED_EXPONENT_MAX = -32;
 
@@ -94,7 +95,7 @@ public final class ShortRealText {
         to);
   }
 
-  /** The upper half of the product, rounded. */
+  /** Returns the upper 64 bits of the 128-bit product, rounded. */
   private static long times(long a, long b) {
     return Math.unsignedMultiplyHigh(a, b) + ((a * b) >>> 63);
   }
@@ -131,7 +132,10 @@ public final class ShortRealText {
     return layOut(nearest(digits, fraction, one, toValue, width), power, to);
   }
 
-  /** Lowers the last digit while that comes closer to the number and stays inside the interval. */
+  /**
+   * Decrements the last digit as long as the result gets closer to the exact value and stays inside
+   * the rounding interval.
+   */
   private static long nearest(long digits, long rest, long unit, long toValue, long width) {
     while (Long.compareUnsigned(rest, toValue) < 0
         && Long.compareUnsigned(width - rest, unit) >= 0
@@ -143,7 +147,9 @@ public final class ShortRealText {
     return digits;
   }
 
-  /** Writes {@code digits × 10^power}; Redis's thresholds choose the notation. */
+  /**
+   * Writes {@code digits × 10^power}, choosing between plain and scientific notation as Redis does.
+   */
   private static long layOut(long digits, int power, long to) {
     int count = Decimal.length(digits);
     int exponent = power + count - 1;

@@ -5,7 +5,7 @@ package dev.millrace.engine.memory;
  * KiB, so that a block above 256 bytes wastes at most 1/8. Classes are numbered from 1.
  */
 final class SizeClass {
-  /** The largest block that comes from a slab; above it an allocation has pages of its own. */
+  /** The largest block size served from a slab. Larger allocations get their own pages. */
   static final int MAX_BYTES = 32 * 1024;
 
   static final int COUNT = 89;
@@ -23,7 +23,7 @@ final class SizeClass {
     return LINEAR_CLASSES + (log2 - 8) * 8 + (last >>> (log2 - 3)) - 7;
   }
 
-  /** Block length of a class. */
+  /** Returns the block size of a size class, in bytes. */
   static int bytes(int sizeClass) {
     if (sizeClass <= LINEAR_CLASSES) {
       return sizeClass << 3;

@@ -72,7 +72,10 @@ public final class SlabAllocator implements AutoCloseable {
     return block;
   }
 
-  /** Allocates a zero-filled block. The fresh pages of a large block need not be touched. */
+  /**
+   * Allocates a zero-filled block. A large block's fresh pages are already zero and are not
+   * written.
+   */
   public long allocateZeroed(long bytes) {
     return zeroed(allocate(bytes, BlockUse.ZEROS), bytes);
   }
@@ -90,8 +93,8 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Starts prefaulting, in the background, a large table that will soon be allocated with exactly
-   * this length. Does nothing for a small table.
+   * Starts prefaulting memory in the background for an upcoming {@link #allocateTable} call with
+   * exactly this length. Does nothing for a small table.
    *
    * @return true if the table can be allocated without waiting
    */
@@ -111,29 +114,29 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Lends a large block to another thread for reading. It stays valid until it is returned, even if
-   * it is freed or the allocator is closed. While it {@link #isLent}, the owner must not write to
-   * it or reallocate it.
+   * Lends a large block to another thread for reading. The memory stays valid until the loan is
+   * returned, even if the block is freed or the allocator is closed. While {@link #isLent} is true,
+   * the owner must not modify or reallocate the block.
    *
-   * @return null if the block is small, or too many are lent
+   * @return null if the block is small, or too many blocks are lent
    */
   public @Nullable Loan lend(long block) {
     return LargeBlocks.isLarge(block) ? large.loans().lend(block) : null;
   }
 
-  /** Whether a borrower may still be reading the block. */
+  /** Whether another thread may still be reading the block (see {@link #lend}). */
   public boolean isLent(long block) {
     return large.loans().isLent(block);
   }
 
-  /** Releases blocks that were freed while lent and have since been returned. */
+  /** Completes the deferred frees of blocks whose {@link Loan} has been returned. */
   public void settleLoans() {
     large.loans().settle();
   }
 
   /**
-   * The block's usable size, which is at least the requested size. The checked mode allows access
-   * beyond the requested size only after this call.
+   * Returns the block's usable size, which is at least the requested size. {@link Memory#CHECKED}
+   * mode allows access beyond the requested size only after this call.
    */
   public long usableBytes(long address) {
     if (Memory.CHECKED) {
@@ -207,17 +210,20 @@ public final class SlabAllocator implements AutoCloseable {
     }
   }
 
-  /** Bytes of {@link #reservedBytes()} that moving blocks could return to the system. */
+  /** How much of {@link #reservedBytes()} defragmentation could return to the OS. */
   public long reclaimableBytes() {
     return slabs.reclaimableBytes();
   }
 
-  /** Whether a block of this length has pages of its own, so that no compaction moves it. */
+  /**
+   * Whether a block of this length gets its own pages, and is therefore never moved by
+   * defragmentation.
+   */
   public static boolean isImmovable(long bytes) {
     return bytes > SizeClass.MAX_BYTES;
   }
 
-  /** Whether moving this block of a slab helps to empty the slab. */
+  /** Whether moving this block would help to empty its slab. */
   boolean worthMoving(long block) {
     return slabs.worthMoving(block);
   }
@@ -237,8 +243,8 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Sets a soft limit on {@link #usedBytes()}, above which memory would have to be freed elsewhere.
-   * Allocations beyond it still succeed.
+   * Sets the soft limit on {@link #usedBytes()} that {@link #hasRoomFor} checks. Allocations beyond
+   * the limit still succeed, but other memory would then have to be freed.
    */
   public void room(long bytes) {
     roomBytes = bytes;
@@ -320,8 +326,8 @@ public final class SlabAllocator implements AutoCloseable {
   /**
    * Unmaps everything. A second call does nothing.
    *
-   * @throws MemoryFaultError in the checked mode, when blocks are still allocated, naming their
-   *     sites
+   * @throws MemoryFaultError in {@link Memory#CHECKED} mode if blocks have leaked; the message
+   *     lists their allocation sites
    */
   @Override
   public void close() {

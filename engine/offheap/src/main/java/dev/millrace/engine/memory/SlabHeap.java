@@ -54,7 +54,9 @@ final class SlabHeap {
   private static final int NEXT = 32;
   private static final int LIST = 40;
 
-  /** Add this to a size class to get the index of its list of draining slabs. */
+  /**
+   * Added to a size class to index its list of draining slabs, which defragmentation is emptying.
+   */
   private static final int DRAINING = SizeClass.COUNT;
 
   private static final int CHUNK_FREE = 0;
@@ -77,7 +79,7 @@ final class SlabHeap {
   private long allChunks;
   private long slabs;
 
-  /** Notifies the checked mode of new slabs. */
+  /** Is notified of each new slab, so that {@link Memory#CHECKED} mode can track its blocks. */
   interface SlabListener {
     void opened(long slab, long firstBlock, int blockBytes, int capacity);
   }
@@ -149,9 +151,10 @@ final class SlabHeap {
   }
 
   /**
-   * Whether the block's slab is draining and another slab has space for it. Starts draining a
-   * sparse slab if the remaining slabs can hold all blocks of the class, so a single pass empties
-   * every chosen slab without needless moves.
+   * Whether defragmentation should move this block: its slab is being emptied ("draining"), and
+   * another slab has space. Also marks a sparse slab as draining, but only if the other slabs can
+   * hold all blocks of the size class. One pass therefore empties every draining slab without
+   * needless moves.
    */
   boolean worthMoving(long block) {
     long header = headerOf(block);
@@ -169,7 +172,7 @@ final class SlabHeap {
     long capacity = rawInt(header + CAPACITY);
     long spare =
         capacityBlocks[sizeClass] - drainingCapacityBlocks[sizeClass] - usedBlocks[sizeClass];
-    // Never drain the first non-full slab, which receives the moved blocks.
+    // Never pick the first non-full slab for emptying, because it receives the moved blocks.
     if (spare < capacity || header == withRoom[sizeClass]) {
       return false;
     }
@@ -181,7 +184,7 @@ final class SlabHeap {
     return rawInt(header + LIST) >= DRAINING;
   }
 
-  /** Makes a draining slab available for allocation again. */
+  /** Makes a slab that was being emptied available for allocation again. */
   private long takeBack(int sizeClass) {
     long header = withRoom[DRAINING + sizeClass];
     leaveList(header, sizeClass);
@@ -291,7 +294,7 @@ final class SlabHeap {
     if (chunk == 0) {
       chunk = prepared.take(CHUNK_BYTES);
       if (allChunks != 0) {
-        // Prefault the next chunk only once the heap has outgrown its first.
+        // Prefault the next chunk, but only once the heap needs more than one chunk.
         prepared.prepare(CHUNK_BYTES);
       }
       rawPutInt(chunk + CHUNK_FREE, ALL_FREE);
@@ -314,8 +317,9 @@ final class SlabHeap {
   }
 
   /**
-   * A chunk with released slabs uses small pages until it is full again. Otherwise khugepaged would
-   * collapse it into a huge page and make the empty slabs resident again.
+   * Disables or enables huge pages for a chunk. A chunk with released slabs uses small pages until
+   * it is full again. Otherwise khugepaged would merge the pages and make the empty slabs resident
+   * again.
    */
   private static void useSmallPages(long chunk, boolean small) {
     if (small == (rawInt(chunk + CHUNK_SMALL_PAGES) != 0)) {

@@ -16,7 +16,7 @@ package dev.millrace.engine.memory;
  * <p>Thread-safe.
  */
 public final class SlotHashing extends KeyHashing {
-  /** Bits of a slot's number. */
+  /** Number of bits in a hash slot number. */
   public static final int SLOT_BITS = 14;
 
   public static final int SLOTS = 1 << SLOT_BITS;
@@ -33,7 +33,7 @@ public final class SlotHashing extends KeyHashing {
 
   @Override
   public long hash(long address, long length) {
-    // Never return 0, which means that a command has no key.
+    // Never return 0, because that hash value is reserved for commands without a key.
     long belowSlot = Math.max(1, Memory.hash(address, length) & BELOW_SLOT);
     return (long) slot(address, length) << SLOT_SHIFT | belowSlot;
   }
@@ -69,7 +69,7 @@ public final class SlotHashing extends KeyHashing {
     long at = from;
     for (; end - at >= Long.BYTES; at += Long.BYTES) {
       long difference = Memory.getLong(at) ^ wanted * EACH_BYTE;
-      // The lowest remaining sign bit marks the first matching byte.
+      // The lowest set bit of the result marks the first matching byte.
       long equal = (difference - EACH_BYTE) & ~difference & EACH_SIGN;
       if (equal != 0) {
         return at + (Long.numberOfTrailingZeros(equal) >>> 3);

@@ -3,8 +3,8 @@ package dev.millrace.engine.memory;
 import java.util.ArrayDeque;
 
 /**
- * A cache of released regions, reused for requests of a similar size. Faulting in a fresh page
- * takes longer than most commands spend on its content.
+ * A cache of released {@link Region}s, reused for requests of a similar size. Reuse avoids page
+ * faults, which take longer than most commands spend on a page's content.
  *
  * <p>Holds at most {@link #BYTES_MAX} and evicts the oldest first.
  *

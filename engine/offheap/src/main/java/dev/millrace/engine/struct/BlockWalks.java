@@ -6,11 +6,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Snapshot walks over large blocks that commands overwrite in place: strings and the bit arrays of
- * Bloom filters. Each page is emitted once, when the walk reaches it or before it is overwritten.
+ * Takes incremental snapshots ({@link Walk}s) of large blocks that commands overwrite in place:
+ * strings and the bit arrays of Bloom filters. Each page is emitted once, either when the walk
+ * reaches the page or just before the page is overwritten.
  *
- * <p>A block is identified by its address, so it must be too large for compaction to move, and must
- * not be freed before its walk ends.
+ * <p>A block is identified by its address. The block must therefore be too large for
+ * defragmentation to move, and must not be freed before its walk ends.
  *
  * <p>Owned by: executor thread.
  */
@@ -23,13 +24,16 @@ public final class BlockWalks {
   /** Receives a block's bytes as of the snapshot point, in any order. */
   @FunctionalInterface
   public interface Visitor {
-    /** The bytes that belong at {@code offset} in the block. */
+    /** Receives the bytes that were at {@code offset} in the block when the snapshot began. */
     void visit(long offset, long address, long bytes);
   }
 
   private final Map<Long, BlockWalk> open = new HashMap<>();
 
-  /** Whether a block of this length stays where it is during a compaction. */
+  /**
+   * Whether a block of this length is large enough for {@link #start}: defragmentation must never
+   * move it.
+   */
   public static boolean canWalk(long bytes) {
     return SlabAllocator.isImmovable(bytes);
   }
@@ -42,12 +46,15 @@ public final class BlockWalks {
     return walk;
   }
 
-  /** Whether a walk still reads the block. */
+  /** Whether a snapshot of the block is in progress. */
   public boolean isWalked(long block) {
     return !open.isEmpty() && open.containsKey(block);
   }
 
-  /** Must precede a write to the bytes {@code [from, to)} of a block. */
+  /**
+   * Call before overwriting the bytes {@code [from, to)} of a block, so that a running snapshot
+   * gets the old content.
+   */
   public void aboutToWrite(long block, long from, long to) {
     BlockWalk walk = open.isEmpty() ? null : open.get(block);
     if (walk != null && from < Math.min(to, walk.bytes)) {
@@ -55,7 +62,7 @@ public final class BlockWalks {
     }
   }
 
-  /** Updates the walk after its block has moved to a new address. */
+  /** Tells a running snapshot that its block has moved to a new address. */
   public void moved(long from, long to) {
     BlockWalk walk = open.isEmpty() || from == to ? null : open.remove(from);
     if (walk != null) {

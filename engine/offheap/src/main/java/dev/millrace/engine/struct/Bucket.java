@@ -5,7 +5,7 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * The layout of a dict's buckets: one cache line each.
+ * The layout of a {@link Dict}'s buckets, which take one cache line each.
  *
  * <pre>
  *   0        4         8        16                           64
@@ -15,9 +15,9 @@ import dev.millrace.engine.memory.SlabAllocator;
  *   chained = 1: slot 7 is the address of a child bucket instead
  * </pre>
  *
- * Only the version of a chain's first bucket counts. In a chain every bucket but the last is full,
- * and the last holds at least two entries (a single one would fit its parent's slot 7); removals
- * while a scan visits the chain may leave holes until the scan closes them.
+ * The version is used only in a chain's first bucket. Every bucket of a chain is full except the
+ * last. The last holds at least two entries, because a single entry would fit in its parent's slot
+ * 7. Removals during a scan may leave holes, which the scan closes afterwards.
  */
 final class Bucket {
   static final int BYTES = 64;
@@ -46,17 +46,20 @@ final class Bucket {
     return Memory.getLong(bucket + CHILD);
   }
 
-  /** Slots of this bucket that may hold entries. */
+  /** Returns how many of this bucket's slots can hold entries. */
   static int slots(long bucket) {
     return isChained(bucket) ? SLOTS - 1 : SLOTS;
   }
 
-  /** Content of slot 1 to 7. */
+  /** Returns the content of the slot at {@code index}, from 1 to 7. */
   static long slot(long bucket, int index) {
     return Memory.getLong(bucket + ((long) index << 3));
   }
 
-  /** Returns an entry in the chain with this fingerprint, which is probably the match, or 0. */
+  /**
+   * Returns an entry of the chain that has this fingerprint, or 0. Keys are not compared, so the
+   * entry is only a probable match.
+   */
   static long likely(long head, long fingerprint) {
     long bucket = head;
     long entry = likelyIn(bucket, fingerprint);
@@ -79,8 +82,9 @@ final class Bucket {
   }
 
   /**
-   * A sort key that is smallest for matching slots: the XOR clears their fingerprint bits. The
-   * addition converts unsigned order to signed order and sorts 0 last.
+   * Computes a sort key by which slots with a matching fingerprint sort first, because the XOR
+   * zeroes their top bits. Adding {@code Long.MAX_VALUE} converts unsigned order to signed order,
+   * and makes 0 sort last.
    */
   private static long rank(long slot, long fingerprint) {
     return (slot ^ fingerprint) + Long.MAX_VALUE;
@@ -90,7 +94,8 @@ final class Bucket {
     long bucket = head;
     while (true) {
       boolean chained = isChained(bucket);
-      // Read before the visits, which may empty slots but never free a bucket.
+      // Reading the child pointer first is safe: the visitor may empty slots, but never frees a
+      // bucket.
       long child = chained ? child(bucket) : 0;
       for (int i = 1; i <= (chained ? SLOTS - 1 : SLOTS); i++) {
         long slot = slot(bucket, i);
@@ -190,7 +195,7 @@ final class Bucket {
   }
 
   /**
-   * Puts a slot's content into the chain.
+   * Stores a fingerprint and entry address in the chain's first free slot.
    *
    * @return whether a child bucket had to be added
    */
@@ -286,7 +291,9 @@ final class Bucket {
     return 0;
   }
 
-  /** Frees a bucket's children and clears its slot 7. Returns the number of buckets freed. */
+  /**
+   * Frees a bucket's children and clears its child pointer. Returns the number of buckets freed.
+   */
   static int freeChildren(SlabAllocator memory, long head) {
     if (!isChained(head)) {
       return 0;

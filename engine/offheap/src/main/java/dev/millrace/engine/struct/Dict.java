@@ -33,12 +33,15 @@ public final class Dict extends DictTables implements AutoCloseable {
     long hash(long entry);
   }
 
-  /** Length of the block that {@link #store} fills. */
+  /** Size of the off-heap state block that {@link #store} writes. */
   public static final int STATE_BYTES = 48;
 
   private int version;
 
-  /** The registry of walks over stored dicts; null if this dict owns its table. */
+  /**
+   * The running snapshots of dicts saved by {@link #store}; null unless this object is an {@link
+   * #unbound} flyweight.
+   */
   private final @Nullable DictWalks walks;
 
   // Reused by load(), so that switching between dicts does not allocate.
@@ -48,7 +51,7 @@ public final class Dict extends DictTables implements AutoCloseable {
   /** Keeps the loads of {@link #touch} from being optimized away. */
   private long touched;
 
-  /** An empty dict, with one bucket. */
+  /** Creates an empty dict with one bucket. */
   public Dict(SlabAllocator memory, Keys keys) {
     super(memory, keys);
     walks = null;
@@ -61,10 +64,10 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Creates a flyweight that {@link #load} binds to dicts saved off-heap by {@link #store}, so that
-   * small sets need no Java object each.
+   * Creates a flyweight without a table. {@link #load} binds the flyweight to any dict saved
+   * off-heap by {@link #store}, so that small sets need no Java object each.
    *
-   * @param walks the registry of walks, shared by all flyweights for these dicts
+   * @param walks the registry of running snapshots, shared by all flyweights for these dicts
    */
   public static Dict unbound(SlabAllocator memory, Keys keys, DictWalks walks) {
     return new Dict(memory, keys, walks);
@@ -126,8 +129,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Removes an entry by address, without reading keys. The entry must still be valid, because an
-   * active walk may emit it.
+   * Removes an entry by address, without reading keys. The entry must not be freed yet, because a
+   * running snapshot may still read it.
    */
   public boolean removeEntry(long entry, long hash) {
     long slot = Bucket.slotOfEntry(tableOf(hash).bucket(hash), entry);
@@ -160,8 +163,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Replaces an entry's address. During a walk, call {@link #aboutToChange} before freeing or
-   * moving the old entry, because its bucket may have to be emitted.
+   * Replaces an entry's address. While a snapshot is running, call {@link #aboutToChange} before
+   * freeing or moving the old entry, because the snapshot may still need that entry.
    */
   public void replace(long oldEntry, long newEntry, long hash) {
     requireEntry(newEntry);
@@ -178,8 +181,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Updates the address of an entry that was moved unchanged. Does not read the old address or make
-   * an active walk emit anything.
+   * Updates the address of an entry that was moved unchanged. Does not read the old address, and
+   * does not affect a running snapshot.
    *
    * @return whether the entry is in this dict
    */
@@ -193,9 +196,10 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * One defragmentation step: relocates one bucket's chain and entries, and on the first step the
-   * tables. Entries stay in their buckets, so scans and walks are unaffected. Buckets are visited
-   * in address order, which is faster than scan order but may miss entries while the table shrinks.
+   * Runs one defragmentation step, which relocates one bucket's chain and entries. The first step
+   * also relocates the tables. Entries stay in their buckets, so scans and snapshots are
+   * unaffected. Buckets are visited in address order, which is faster than scan order but may miss
+   * entries while the table shrinks.
    *
    * @param index 0 to begin, then the previous result
    * @return the next index, 0 at the end
@@ -226,8 +230,9 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Does one rehash or shrink step on an idle dict, until a single right-sized table remains. Does
-   * nothing during a walk, because moving a bucket would emit it.
+   * Runs one rehash or shrink step on an idle dict. Repeated calls leave a single right-sized
+   * table. Does nothing while a snapshot is running, because each moved bucket would have to be
+   * written to the snapshot first.
    *
    * @return whether more steps are needed
    */
@@ -241,7 +246,10 @@ public final class Dict extends DictTables implements AutoCloseable {
     return isRehashing();
   }
 
-  /** Announces that an entry with this hash is about to be changed in place, moved or freed. */
+  /**
+   * Call before an entry with this hash is changed in place, moved or freed, so that a running
+   * snapshot gets the old content.
+   */
   public void aboutToChange(long hash) {
     if (walk != null) {
       walk.before(tableOf(hash).bucket(hash));
@@ -254,8 +262,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * The entry that {@link #find} will most likely compare first, by its fingerprint; or 0. Only the
-   * bucket is read.
+   * Returns the entry that {@link #find} will most likely compare first, or 0. Reads only the
+   * bucket's fingerprints, not the entries.
    */
   public long likely(long hash) {
     DictTable table = tableOf(hash);
@@ -339,8 +347,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Returns the table packed into a long for {@link PackedTable}, or 0 during a rehash. Valid until
-   * the next insertion, removal or {@link #rehashStep}.
+   * Returns the table's address and size packed into a long for {@link PackedTable}, or 0 during a
+   * rehash. Valid until the next insertion, removal or {@link #rehashStep}.
    */
   public long packed() {
     return next == current ? PackedTable.of(current) : 0;
@@ -351,9 +359,9 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Moves entries to the next table, if there is one.
+   * Advances a rehash, if one is in progress.
    *
-   * @return whether there is more to move
+   * @return whether the rehash needs more steps
    */
   public boolean rehashStep(int buckets) {
     if (next != current && visits == 0) {
@@ -394,8 +402,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Empties the dict in constant time. The returned object takes over the content and any active
-   * walk, and frees the content incrementally.
+   * Empties the dict in constant time. The returned object takes over the entries and any running
+   * snapshot, and frees the entries incrementally.
    */
   public DictClear detach() {
     if (visits > 0) {
@@ -417,8 +425,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Swaps contents with another dict; their allocators must be swapped too. Neither may have an
-   * active walk or visit, and {@code other} must never have been walked.
+   * Swaps contents with another dict; their allocators must be swapped too. Neither dict may be in
+   * a snapshot or scan, and {@link #startWalk} must never have been called on {@code other}.
    */
   public void exchange(Dict other) {
     if (visits > 0 || other.visits > 0 || walk != null || other.walk != null || other.version > 0) {
@@ -444,9 +452,9 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Saves this dict's state to a block of {@link #STATE_BYTES}. {@link #load} restores it into any
-   * object with the same allocator, keys and walks. Only an {@link #unbound} dict can be stored
-   * during a walk.
+   * Saves this dict's state to an off-heap block of {@link #STATE_BYTES}. {@link #load} restores
+   * the state into any flyweight with the same allocator, {@link Keys} and {@link DictWalks}. Only
+   * an {@link #unbound} dict can be stored during a snapshot walk. The block's layout:
    *
    * <pre>
    * 0 long table   8 long next table or 0   16 long moved   24 long size   32 long child buckets
@@ -486,7 +494,10 @@ public final class Dict extends DictTables implements AutoCloseable {
     setThresholds();
   }
 
-  /** Binds this object to a new empty table. It must be unbound, or its dict already stored. */
+  /**
+   * Binds this object to a new empty table. Any dict that was bound before must already be saved
+   * with {@link #store}.
+   */
   public void create() {
     current = new DictTable();
     current.allocate(memory, 0);

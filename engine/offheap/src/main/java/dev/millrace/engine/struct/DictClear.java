@@ -5,13 +5,16 @@ import dev.millrace.engine.memory.SlabAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally frees the tables removed by {@link Dict#detach()}. An active walk continues here,
- * so pending entries are emitted before they are freed.
+ * Incrementally frees the tables removed by {@link Dict#detach()}. A running snapshot ({@link
+ * DictWalk}) continues on these tables, and receives each pending entry before the entry is freed.
  *
  * <p>Owned by: executor thread.
  */
 public final class DictClear extends DictSource {
-  /** Sentinel in the child bucket count: the size field then holds a bucket index. */
+  /**
+   * Marks a state block written by {@link #suspend}. The marker replaces the child bucket count,
+   * and the size field then holds a bucket index.
+   */
   private static final long SUSPENDED = -1;
 
   private final SlabAllocator memory;
@@ -40,7 +43,7 @@ public final class DictClear extends DictSource {
 
   /**
    * Starts freeing an unreachable dict saved by {@link Dict#store}, or resumes after {@link
-   * #suspend}. Takes over any active walk.
+   * #suspend}. Takes over any running snapshot of the dict.
    */
   public static DictClear resume(SlabAllocator memory, long state, DictWalks walks) {
     DictTable current = new DictTable();
@@ -53,7 +56,10 @@ public final class DictClear extends DictSource {
     return clear;
   }
 
-  /** Saves the progress in the state block for {@link #resume}. Invalid after the last step. */
+  /**
+   * Saves the progress in the dict's state block for {@link #resume}. Do not call after {@link
+   * #freeStep} has returned false.
+   */
   public void suspend(long state) {
     Memory.putLong(state + 16, indexOfCurrent);
     Memory.putLong(state + 24, indexOfNext);

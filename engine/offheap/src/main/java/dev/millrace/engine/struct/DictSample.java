@@ -66,7 +66,8 @@ final class DictSample {
   }
 
   /**
-   * Returns a bucket by its index among the live buckets of the current and then the next table.
+   * Returns the bucket at an index that spans both tables: first the current table's remaining
+   * buckets, then the rehash target's buckets.
    */
   private static long headAt(DictSource tables, long place) {
     long inCurrent = tables.current().buckets() - tables.firstOfCurrent();

@@ -1,6 +1,9 @@
 package dev.millrace.engine.struct;
 
-/** The tables that a walk or sample reads: those of a live dict or a detached one. */
+/**
+ * Gives snapshots and random sampling access to the tables of a live {@link Dict}, or of a dict
+ * that is being freed.
+ */
 abstract class DictSource {
   abstract DictTable current();
 

@@ -40,7 +40,7 @@ final class DictState {
     return second;
   }
 
-  /** The head of the bucket that holds the entries with this hash. */
+  /** Returns the first bucket of the chain that holds the entries with this hash. */
   static long bucket(long state, long hash) {
     long index = hash & mask(log2(state));
     if (index >= Memory.getLong(state + MOVED)) {
@@ -70,7 +70,7 @@ final class DictState {
     return (1L << log2) - 1;
   }
 
-  /** Stores the version of the active walk; 0 for none. */
+  /** Stores the version number of the dict's running snapshot ({@link DictWalk}); 0 for none. */
   static void putWalk(long state, int version) {
     Memory.putShort(state + LOG2 + 2, (short) version);
     Memory.putShort(state + NEXT_LOG2 + 2, (short) (version >>> HALF));

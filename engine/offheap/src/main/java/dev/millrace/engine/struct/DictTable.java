@@ -32,7 +32,7 @@ final class DictTable {
     set(memory.allocateTable(bytes(newLog2)), newLog2);
   }
 
-  /** Length of a table's memory. */
+  /** Returns the size in bytes of a table with 2^log2 buckets. */
   static long bytes(int log2) {
     return (long) Bucket.BYTES << log2;
   }
@@ -68,7 +68,10 @@ final class DictTable {
     return log2 & ~7;
   }
 
-  /** The lowest {@code fingerprintShift + 16} bits of the hash of a slot's entry. */
+  /**
+   * Reconstructs the lowest {@code fingerprintShift + 16} bits of an entry's hash from its bucket
+   * index and fingerprint.
+   */
   long knownHash(long index, long slot) {
     return index | ((slot >>> Bucket.FINGERPRINT_SHIFT) << fingerprintShift);
   }

@@ -11,10 +11,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 abstract class DictTables extends DictSource {
-  /** The table grows at six entries per bucket, when one bucket in four has overflowed. */
+  /**
+   * The average number of entries per bucket at which the table grows. At this load, one bucket in
+   * four has overflowed.
+   */
   static final int GROW_LOAD = 6;
 
-  /** Prefaulting of the next table starts within 1/2^4 of the growth threshold. */
+  /**
+   * A right shift: the larger table is prefaulted once the size is within 1/16 of the growth
+   * threshold.
+   */
   static final int PREPARED_SHARE = 4;
 
   /** After shrinking there are at most this many entries per bucket. */
@@ -101,10 +107,10 @@ abstract class DictTables extends DictSource {
   }
 
   /**
-   * Grows the table when it is nearly full. If the new table would cause evictions, growth is
-   * postponed until the size is 50 % over the threshold.
+   * Grows the table when it is nearly full. If allocating the new table would cause evictions,
+   * growth is postponed until the entry count is 50 % over the growth threshold.
    *
-   * <p>A large table is first prefaulted in the background. Until it is ready, the size may exceed
+   * <p>A large table is first prefaulted in the background. Meanwhile the entry count may exceed
    * the threshold by up to 1/8.
    */
   final void growSoon() {
@@ -195,8 +201,8 @@ abstract class DictTables extends DictSource {
     if (walk != null) {
       walk.before(head);
     }
-    // Index and fingerprint supply enough hash bits unless the new fingerprint starts at a higher
-    // bit; in that case the keys must be hashed again.
+    // The old index and fingerprint usually contain all hash bits that the new table needs. The
+    // keys are hashed again only if the new fingerprint starts at a higher bit.
     boolean known = next.fingerprintShift <= current.fingerprintShift;
     long bucket = head;
     while (true) {

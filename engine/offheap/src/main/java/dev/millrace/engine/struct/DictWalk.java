@@ -3,13 +3,14 @@ package dev.millrace.engine.struct;
 import java.util.function.Consumer;
 
 /**
- * A point-in-time snapshot of a dict that continues to be modified.
+ * An incremental point-in-time snapshot of a dict that continues to be modified.
  *
- * <p>Invariant: a bucket without the walk's version contains only snapshot entries, none yet
- * emitted; a bucket with the walk's version has nothing left to emit. {@link #before} must be
- * called before any change to a bucket. A rehash moves entries only between buckets with the walk's
- * version, so a table created after the snapshot point need not be walked: its entries are already
- * emitted or new.
+ * <p>Each walk has a version number, with which it stamps every bucket that it has emitted. An
+ * unstamped bucket contains only entries that still have to be emitted. A stamped bucket has
+ * nothing left to emit. {@link #before} must be called before any change to a bucket.
+ *
+ * <p>A rehash moves entries only between stamped buckets. A table created after the snapshot began
+ * therefore need not be walked: its entries are either new or already emitted.
  *
  * <p>Owned by: executor thread.
  */
@@ -42,12 +43,12 @@ final class DictWalk implements Walk {
     return source;
   }
 
-  /** The buckets now belong to {@code newDictSource}. */
+  /** Continues the snapshot on {@code newDictSource}, which has taken over the dict's tables. */
   void moveTo(DictSource newDictSource) {
     source = newDictSource;
   }
 
-  /** Emits the bucket unless that was done already. */
+  /** Passes the bucket's entries to the snapshot, unless that was done already. */
   void before(long head) {
     if (Bucket.version(head) != version) {
       Bucket.visit(head, emit);

@@ -4,13 +4,14 @@ import dev.millrace.engine.memory.Memory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The active snapshot walks over stored dicts. A stored dict has no Java object, so its state block
- * holds the walk's version, by which the walk is looked up here.
+ * The registry of running snapshots ({@link DictWalk}s) of dicts saved by {@link Dict#store}. Such
+ * a dict has no Java object that could reference its walk. Its state block holds the walk's version
+ * number instead, which is the lookup key here.
  *
  * <p>Owned by: executor thread.
  */
 public final class DictWalks {
-  /** Indexed by the low bits of the walk's version. */
+  /** The running snapshots, indexed by the low bits of their version numbers. */
   private @Nullable DictWalk[] open = new @Nullable DictWalk[8];
 
   private int count;
@@ -80,7 +81,7 @@ public final class DictWalks {
     return walk;
   }
 
-  /** Whether a walk still reads the dict that is stored in this block. */
+  /** Whether a snapshot is running on the dict stored in this state block. */
   public boolean isWalked(long state) {
     return count > 0 && find(DictState.walk(state)) != null;
   }
@@ -108,13 +109,19 @@ public final class DictWalks {
     return count == 0;
   }
 
-  /** The walk of that version; null when it has ended, or for 0. */
+  /**
+   * Returns the running snapshot with this version number. Returns null if it has ended or the
+   * version is 0.
+   */
   @Nullable DictWalk find(int version) {
     DictWalk walk = open[indexOf(version)];
     return walk != null && walk.version() == version ? walk : null;
   }
 
-  /** Records the dict's current tables for the walk, just before the dict is stored. */
+  /**
+   * Tells a running snapshot where the dict's tables are now. Called just before the dict is
+   * stored.
+   */
   void tablesOf(DictWalk walk, DictTables dict) {
     if (walk.source() instanceof Stored tables) {
       tables.set(dict.current, dict.next, dict.moved);

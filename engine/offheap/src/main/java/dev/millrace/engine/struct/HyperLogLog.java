@@ -30,10 +30,10 @@ public final class HyperLogLog {
 
   public static final int HEADER_BYTES = 16;
 
-  /** Length of every dense value. */
+  /** Size in bytes of a dense HyperLogLog. */
   public static final int DENSE_BYTES = HEADER_BYTES + REGISTERS * 6 / 8;
 
-  /** Length of a sparse value without elements. */
+  /** Size in bytes of an empty sparse HyperLogLog. */
   public static final int EMPTY_BYTES = HEADER_BYTES + 2;
 
   /** The maximum register value: the hash bits not used for the register index, plus 1. */
@@ -49,7 +49,7 @@ public final class HyperLogLog {
 
   private HyperLogLog() {}
 
-  /** Writes an empty value of {@link #EMPTY_BYTES}. */
+  /** Writes an empty HyperLogLog, which takes {@link #EMPTY_BYTES}. */
   public static void create(long address) {
     Memory.putInt(address, MAGIC);
     Memory.putInt(address + ENCODING_OFFSET, SPARSE);
@@ -101,7 +101,7 @@ public final class HyperLogLog {
     return MurmurHash.hash64(address, bytes, HASH_SEED);
   }
 
-  /** A register of a dense value. */
+  /** Reads one register of a dense HyperLogLog. */
   public static int denseRegister(long address, int index) {
     long at = address + HEADER_BYTES + index * 6 / 8;
     int shift = index * 6 & 7;
@@ -208,7 +208,10 @@ public final class HyperLogLog {
     return estimate(z, histogram[0]);
   }
 
-  /** Estimates from the sum of 2^-rank over non-zero registers and the count of zero registers. */
+  /**
+   * Estimates the cardinality. {@code weights} is the sum of 2^-rank over the non-zero registers,
+   * and {@code zeros} is the number of zero registers.
+   */
   static long estimate(double weights, int zeros) {
     double m = REGISTERS;
     return Math.round(ALPHA * m * m / (weights + m * sigma(zeros / m)));
@@ -248,7 +251,7 @@ public final class HyperLogLog {
     return z / 3;
   }
 
-  /** The runs of a sparse value as PFDEBUG DECODE writes them. Allocates. */
+  /** Formats the runs of a sparse HyperLogLog for PFDEBUG DECODE. Allocates. */
   public static byte[] decoded(long address, long bytes) {
     StringBuilder out = new StringBuilder();
     long end = address + bytes;

@@ -44,7 +44,7 @@ public final class Intset {
     return Memory.getInt(set);
   }
 
-  /** The number at an index from 0, in ascending order. */
+  /** Returns the member at a zero-based index. Members are in ascending order. */
   public static long get(long set, int index) {
     return get(set, index, width(set));
   }
@@ -132,7 +132,10 @@ public final class Intset {
     Memory.putInt(set + COUNT, count + 1);
   }
 
-  /** Upgrades the width. The new number is the minimum or maximum, so it goes first or last. */
+  /**
+   * Re-encodes all members at a larger width, and leaves a gap for the new number. A number that
+   * needs a larger width is the new minimum or maximum, so the gap is first or last.
+   */
   private static void widen(long set, int count, int width, int wider, boolean leaveFirst) {
     int shift = leaveFirst ? 1 : 0;
     for (int i = count - 1; i >= 0; i--) {

@@ -65,7 +65,7 @@ public final class Listpack {
     return Memory.getInt(lp);
   }
 
-  /** Number of elements; walks over them when there are more than 65534. */
+  /** Returns the number of elements. Above 65534 elements, this requires a full traversal. */
   public static int count(long lp) {
     int known = Memory.getShort(lp + COUNT) & 0xFFFF;
     if (known != UNKNOWN_COUNT) {
@@ -115,9 +115,9 @@ public final class Listpack {
   }
 
   /**
-   * Position of an element by its index, or 0 when there is none.
+   * Returns the position of the element at an index, or 0 if the index is out of range.
    *
-   * @param index from 0 for the first, or from -1 backwards for the last
+   * @param index zero-based; negative values count from the end, with -1 for the last element
    */
   public static int seek(long lp, long index) {
     int count = Memory.getShort(lp + COUNT) & 0xFFFF;
@@ -258,7 +258,7 @@ public final class Listpack {
     return head < 0xF0 ? 2 : 5;
   }
 
-  /** Length of a string's bytes. */
+  /** Returns the length of a string element's content, without its header. */
   private static int dataBytes(long at, int head) {
     if (head < 0xC0) {
       return head & 0x3F;
@@ -270,13 +270,13 @@ public final class Listpack {
 
   // Lengths
 
-  /** Length of the element at a position, its back length included. */
+  /** Returns the total size of the element at a position, including the trailing backlen field. */
   public static int elementBytes(long lp, int pos) {
     int bytes = encodingBytes(lp + pos);
     return bytes + backBytes(bytes);
   }
 
-  /** Length of encoding and data. */
+  /** Returns the size of an element's encoding header and data, without the backlen field. */
   static int encodingBytes(long at) {
     int head = Memory.getByte(at) & 0xFF;
     if (head < 0x80) {
@@ -301,7 +301,7 @@ public final class Listpack {
     };
   }
 
-  /** The encoded size of a string, including its back length. */
+  /** The encoded size of a string, including the trailing backlen field. */
   public static int encodedBytes(long address, int length) {
     if (Decimal.isLong(address, length)) {
       return encodedBytes(Decimal.parse(address, length));
@@ -310,7 +310,7 @@ public final class Listpack {
     return bytes + backBytes(bytes);
   }
 
-  /** The encoded size of an integer, including its back length. */
+  /** The encoded size of an integer, including the trailing backlen field. */
   public static int encodedBytes(long number) {
     return integerBytes(number) + 1;
   }
@@ -339,8 +339,8 @@ public final class Listpack {
   }
 
   /**
-   * The size of the back length field. The thresholds are one lower than necessary, as in Redis,
-   * and must match because validation checks them.
+   * Returns the size of an element's backlen field. Most thresholds are one lower than necessary,
+   * as in Redis. They must match Redis's, because listpack validation checks the field's size.
    */
   static int backBytes(int length) {
     if (length <= 127) {
@@ -355,7 +355,7 @@ public final class Listpack {
     return length < 268435455 ? 4 : 5;
   }
 
-  /** Reads the back length that ends before this address. */
+  /** Reads the backlen field (the element's trailing length) that ends just before this address. */
   private static int backLength(long end) {
     long at = end - 1;
     int value = Memory.getByte(at) & 0x7F;
@@ -415,7 +415,10 @@ public final class Listpack {
     return lower;
   }
 
-  /** Moves the header down to make space for one element; it may overlap the old header. */
+  /**
+   * Moves the header to a lower address to make space for one element. The new header may overlap
+   * the old one.
+   */
   private static long moveHeaderDown(long lp, int bytes) {
     int length = bytes(lp) + bytes;
     short count = Memory.getShort(lp + COUNT);
@@ -476,8 +479,8 @@ public final class Listpack {
   }
 
   /**
-   * Appends all elements of another listpack. Requires free space of its {@link #bytes} minus
-   * {@link #EMPTY_BYTES}.
+   * Appends all elements of another listpack. There must be {@code bytes(other) - EMPTY_BYTES} of
+   * free space after the target.
    */
   public static void append(long lp, long other) {
     int bytes = bytes(other) - EMPTY_BYTES;

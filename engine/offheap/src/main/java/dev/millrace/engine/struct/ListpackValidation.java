@@ -11,8 +11,8 @@ public final class ListpackValidation {
   private ListpackValidation() {}
 
   /**
-   * Validates the total length, every element and back length, and the count, without reading out
-   * of bounds.
+   * Validates the total length, the element count, and every element with its backlen field. Never
+   * reads out of bounds.
    */
   public static boolean isSound(long lp, long bytes) {
     if (bytes < Listpack.EMPTY_BYTES
@@ -36,7 +36,10 @@ public final class ListpackValidation {
     return claimed == Listpack.UNKNOWN_COUNT || claimed == count;
   }
 
-  /** Returns the element's size, or 0 if it overruns the end or has a wrong back length. */
+  /**
+   * Returns the element's size, or 0 if the element overruns the listpack or has a wrong backlen
+   * field.
+   */
   private static int soundElementBytes(long lp, int pos, int end) {
     int head = Memory.getByte(lp + pos) & 0xFF;
     int headBytes = head == Listpack.STRING_32 ? 5 : 2;
@@ -55,7 +58,8 @@ public final class ListpackValidation {
     if (back > end - pos - bytes) {
       return 0;
     }
-    // Read only the expected number of bytes; a corrupt back length could run past the start.
+    // Read only the expected number of bytes, because a corrupt backlen could run past the
+    // listpack's start.
     long at = lp + pos + bytes + back - 1;
     int value = 0;
     for (int i = 0; i < back; i++) {

@@ -19,7 +19,7 @@ import dev.millrace.engine.memory.SlabAllocator;
  * <p>Owned by: executor thread.
  */
 public final class Quicklist extends QuicklistChain {
-  /** Length of the block that {@link #store} fills. */
+  /** Size of the off-heap state block that {@link #store} writes. */
   public static final int STATE_BYTES = 48;
 
   static final int HEAD = 0;
@@ -32,7 +32,10 @@ public final class Quicklist extends QuicklistChain {
   /** Maximum node sizes, including the header, for {@code list-max-listpack-size} -1 to -5. */
   private static final int[] NODE_BYTES = {4096, 8192, 16384, 32768, 65536};
 
-  /** Maximum node size when the setting limits the element count. */
+  /**
+   * Maximum node size when {@code list-max-listpack-size} is positive, and so limits the element
+   * count.
+   */
   private static final int COUNTED_NODE_BYTES = 8192;
 
   private static final int NODE_COUNT_MAX = Short.MAX_VALUE;
@@ -45,7 +48,7 @@ public final class Quicklist extends QuicklistChain {
   private int nodeCount;
 
   private long length;
-  // Results of seek(): the node, its ordinal, and the element's index within it.
+  // Results of seek(): the node, the node's index in the list, and the element's index in the node.
   private long soughtNode;
   private long soughtOrdinal;
   private int soughtIndex;
@@ -79,7 +82,7 @@ public final class Quicklist extends QuicklistChain {
     }
   }
 
-  /** Whether a listpack with this size and element count is within the limits. */
+  /** Whether a listpack with this size and element count fits in one node. */
   public boolean allows(long listpackBytes, long count) {
     return listpackBytes <= nodeBytes && count <= nodeCount;
   }
@@ -141,7 +144,7 @@ public final class Quicklist extends QuicklistChain {
     return QuicklistNode.next(node);
   }
 
-  /** Whether a node is one element rather than a listpack. */
+  /** Whether a node holds a single oversized element instead of a listpack. */
   public static boolean isPlain(long node) {
     return QuicklistNode.isPlain(node);
   }
@@ -228,7 +231,10 @@ public final class Quicklist extends QuicklistChain {
     return position == 0 ? Listpack.end(lp) : position;
   }
 
-  /** Reserves space in the head or tail node and returns it, or 0 if the element does not fit. */
+  /**
+   * Reserves space in the head or tail node and returns that node. Returns 0 if the element does
+   * not fit.
+   */
   private long roomAtEnd(boolean first, int needed) {
     long node = first ? head : tail;
     if (node == 0 || !canFit(node, needed)) {
@@ -315,7 +321,9 @@ public final class Quicklist extends QuicklistChain {
     length++;
   }
 
-  /** Makes the element the first of its node; returns the node before it, or 0. */
+  /**
+   * Splits the node so that the cursor's element starts a node. Returns the preceding node, or 0.
+   */
   private long splitBefore(QuicklistCursor at) {
     if (at.position == QuicklistCursor.PLAIN || at.position == Listpack.first(at.content)) {
       return QuicklistNode.previous(at.node);
@@ -324,7 +332,7 @@ public final class Quicklist extends QuicklistChain {
     return at.node;
   }
 
-  /** Makes the element the last of its node. */
+  /** Splits the node so that the cursor's element is the last one in its node. */
   private void splitAfter(QuicklistCursor at) {
     int next = at.position == QuicklistCursor.PLAIN ? 0 : Listpack.next(at.content, at.position);
     if (next != 0) {
@@ -438,7 +446,9 @@ public final class Quicklist extends QuicklistChain {
     shrink(node);
   }
 
-  /** Finds the node of an element, from the nearer end. */
+  /**
+   * Finds the node that holds the element at an index, searching from the nearer end of the list.
+   */
   private void seek(long index) {
     if (index < length / 2) {
       long left = index;

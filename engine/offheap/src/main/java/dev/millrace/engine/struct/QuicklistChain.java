@@ -21,12 +21,12 @@ abstract class QuicklistChain {
   long nodes;
 
   /**
-   * The node at which defragmentation resumes, or 0. Stored in the list's state and updated when
-   * the node moves, because seeking by node number would be O(n).
+   * The node at which defragmentation resumes, or 0. This address is saved in the list's state and
+   * updated when the node moves. A node index would need an O(n) seek instead.
    */
   long bookmark;
 
-  /** The active snapshot walk over the loaded list, if any. */
+  /** The running snapshot of the loaded list, if any. */
   @Nullable QuicklistWalk walk;
 
   /** Unlinked nodes waiting to be freed, chained by their next pointers; 0 if none. */
@@ -38,7 +38,7 @@ abstract class QuicklistChain {
     this.memory = memory;
   }
 
-  /** Must be called before a node is modified or freed. */
+  /** Call before a node is modified or freed, so that a running snapshot gets the old content. */
   final void aboutToChange(long node) {
     if (walk != null) {
       walk.before(node);
@@ -54,7 +54,7 @@ abstract class QuicklistChain {
     return nodes;
   }
 
-  /** The first node, for saving the list node by node; 0 when it is empty. */
+  /** Returns the first node, or 0 if the list is empty. Used to save the list node by node. */
   public long head() {
     return head;
   }
@@ -106,12 +106,13 @@ abstract class QuicklistChain {
   // Detached nodes, not yet freed
 
   final void detach(long first, long last, long count) {
-    // A snapshot walk's run of pending nodes must not span the links removed here.
+    // A running snapshot follows the original links, so give it both neighbours before their links
+    // change.
     aboutToChange(QuicklistNode.previous(first));
     aboutToChange(QuicklistNode.next(last));
     bridge(QuicklistNode.previous(first), QuicklistNode.next(last));
     nodes -= count;
-    // The bookmarked node may have been detached.
+    // Reset the defragmentation position, which may point to a detached node.
     bookmark = 0;
     QuicklistNode.next(last, detached);
     detached = first;
@@ -213,7 +214,7 @@ abstract class QuicklistChain {
       QuicklistNode.gap(node, 0);
       return withRoom(node, needed, bytesMax);
     }
-    // A list's only node can grow at both ends, so split the spare space.
+    // A list's only node can grow at both ends, so leave half of the spare space at each end.
     QuicklistNode.gap(node, QuicklistNode.previous(node) == 0 ? (usable - needed) / 2 : 0);
     return node;
   }
@@ -285,7 +286,8 @@ abstract class QuicklistChain {
   final void link(long node, long left, long right) {
     QuicklistNode.mark(node, walkVersion());
     if (left != 0 && right != 0) {
-      // A snapshot walk's run of pending nodes must not span the new node.
+      // A running snapshot follows the original links, so give it the left node before that node's
+      // link changes.
       aboutToChange(left);
     }
     bridge(left, node);

@@ -76,7 +76,10 @@ public final class QuicklistCursor {
     position = QuicklistNode.isPlain(at) ? PLAIN : Listpack.seek(content, index);
   }
 
-  /** Updates the cursor after its standalone listpack became the only node of {@code list}. */
+  /**
+   * Updates the cursor after a small list's listpack was converted into the only node of {@code
+   * list}.
+   */
   public void movedInto(Quicklist list) {
     node = list.head;
     content = QuicklistNode.content(node);

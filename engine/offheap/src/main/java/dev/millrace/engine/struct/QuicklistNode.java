@@ -51,7 +51,7 @@ final class QuicklistNode {
     Memory.putInt(node + MARK, value);
   }
 
-  /** Whether the node is one element that is not in a listpack. */
+  /** Whether the node holds a single oversized element instead of a listpack. */
   static boolean isPlain(long node) {
     return Memory.getInt(node + KIND) >= 0;
   }
@@ -84,7 +84,7 @@ final class QuicklistNode {
     }
   }
 
-  /** Records the listpack's new address after it has grown into the gap. */
+  /** Records the listpack's new start address after a prepend has used the free space before it. */
   static void beginsAt(long node, long listpack) {
     Memory.putInt(node + KIND, Math.toIntExact(PACKED - (listpack - node - HEADER_BYTES)));
   }
@@ -99,7 +99,7 @@ final class QuicklistNode {
     return isPlain(node) ? 1 : Listpack.count(content(node));
   }
 
-  /** Bytes of the content in use. */
+  /** Returns the size of the node's listpack or plain element, without spare capacity. */
   static long contentBytes(long node) {
     return isPlain(node) ? plainBytes(node) : Listpack.bytes(content(node));
   }

@@ -7,18 +7,25 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A point-in-time snapshot of a quicklist that continues to be modified. Each node is emitted once
- * with its ordinal: when the walk reaches it, or before it changes.
+ * An incremental point-in-time snapshot of a quicklist that continues to be modified. Each node is
+ * emitted once, together with its original index (ordinal). That happens when the walk reaches the
+ * node, or just before the node changes.
  *
- * <p>Pending nodes form <em>runs</em> of unchanged nodes, linked as at the snapshot point. The
- * ordinals of a run's ends are known, so an inner node's ordinal is found by stepping to the nearer
- * end, which costs no more than the command's own search for that node. A node's mark is the walk's
- * version if it is new or emitted, and the negated version if it is an end of a run.
+ * <p>The nodes not yet emitted form <em>runs</em>: sequences that are still linked as when the
+ * snapshot began. Only the ordinals of a run's first and last node are stored. Any other ordinal is
+ * found by stepping to the nearer end of the run, which costs no more than the command's own search
+ * for the node.
+ *
+ * <p>A node's {@code mark} field holds the walk's version if the node is new or already emitted.
+ * The field holds the negated version if the node is first or last in a run.
  *
  * <p>Owned by: executor thread.
  */
 final class QuicklistWalk implements Walk {
-  /** Empty when {@code firstOrdinal > lastOrdinal}. */
+  /**
+   * A sequence of adjacent nodes that the snapshot has not emitted yet. Empty when {@code
+   * firstOrdinal > lastOrdinal}.
+   */
   private static final class Run {
     long first;
     long last;
@@ -51,7 +58,7 @@ final class QuicklistWalk implements Walk {
     return version;
   }
 
-  /** Updates the runs after an unchanged node has moved. */
+  /** Updates the snapshot's references to a node that has moved without changing. */
   void moved(long from, long to) {
     Run run = isEnd(to) ? runsByEnd.remove(from) : null;
     if (run != null) {
@@ -61,7 +68,7 @@ final class QuicklistWalk implements Walk {
     }
   }
 
-  /** Emits the node if it is still pending, and removes it from its run. */
+  /** Passes the node to the snapshot, unless it is new or was already emitted. */
   void before(long node) {
     if (QuicklistNode.mark(node) == version) {
       return;

@@ -6,8 +6,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The active snapshot walks over quicklists. A list has no Java object, so its state block refers
- * to its walk by version.
+ * The registry of running quicklist snapshots ({@link QuicklistWalk}s). A list has no Java object
+ * that could reference its walk. Its state block holds the walk's version number instead, which is
+ * the lookup key here.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,7 +25,8 @@ public final class QuicklistWalks {
 
   /**
    * Starts a snapshot of a list saved by {@link Quicklist#store}. The state block may move during
-   * the walk. A {@link Quicklist} that has already loaded it must reload it before making changes.
+   * the snapshot. A {@link Quicklist} that has already loaded the list must reload the state before
+   * making changes.
    */
   public Walk start(long state, Visitor emit) {
     lastVersion = lastVersion == Integer.MAX_VALUE ? 1 : lastVersion + 1;
@@ -35,7 +37,7 @@ public final class QuicklistWalks {
     return walk;
   }
 
-  /** Whether a walk may still read nodes of the stored list. */
+  /** Whether a running snapshot may still read nodes of the stored list. */
   public boolean isWalked(long state) {
     return of(state) != null;
   }

@@ -7,8 +7,9 @@ import dev.millrace.engine.memory.Memory;
 import java.util.Arrays;
 
 /**
- * The highest registers of several {@link HyperLogLog} values. They stay packed, eight in the low
- * 48 bits of a word, so that one step handles eight and the JIT compiler can vectorize the steps.
+ * Computes the union of several {@link HyperLogLog}s, which is the maximum of each register. The
+ * registers stay packed, eight in the low 48 bits of each long. One operation thus handles eight
+ * registers, and the JIT compiler can vectorize the loops.
  *
  * <p>Owned by: one thread.
  */
@@ -16,17 +17,21 @@ public final class RegisterUnion {
   private static final int WORDS = REGISTERS / 8;
   private static final int WORD_BYTES = 6;
 
-  /** The highest bit of each register of a word. */
+  /** Mask of the top bit of each of the eight 6-bit registers in a long. */
   private static final long TOP_BITS = 0x820820820820L;
 
   /**
-   * The weight of a register of rank r is 2^-r, as a fixed-point number above the count of zeros.
+   * Position of the binary point in the fixed-point sum of register weights, where a register with
+   * value r weighs 2^-r. The lowest bits of the same sum count the zero registers.
    */
   private static final int WEIGHT_POINT = 48;
 
   private static final long ZEROS_MASK = 2 * REGISTERS - 1;
 
-  /** For each pair of registers below 32, the sum of their weights and their number of zeros. */
+  /**
+   * Lookup table indexed by two adjacent registers, both below 32. Each entry packs the sum of
+   * their weights and how many of the two are zero.
+   */
   private static final long[] PAIR_WEIGHTS = new long[1 << 12];
 
   static {
@@ -48,7 +53,7 @@ public final class RegisterUnion {
     isEmpty = true;
   }
 
-  /** Raises the registers to those of a value; false if the value is corrupt. */
+  /** Merges a HyperLogLog into the union. Returns false if that HyperLogLog is corrupt. */
   public boolean merge(long address, long bytes) {
     boolean wasEmpty = isEmpty;
     isEmpty = false;
@@ -73,7 +78,8 @@ public final class RegisterUnion {
       long a = words[i];
       long b = other[i];
       long differing = a ^ b;
-      // No register borrows from the next. Its top bit says whether a >= b in the five low bits.
+      // Compare the five low bits of all eight registers at once. Setting the top bits prevents
+      // borrows between registers; a top bit stays set if a >= b.
       long lowAtLeast = (a | TOP_BITS) - (b & ~TOP_BITS);
       long atLeast = (lowAtLeast ^ ((lowAtLeast ^ a) & differing)) & TOP_BITS;
       words[i] = b ^ (differing & ((atLeast << 1) - (atLeast >>> 5)));
@@ -102,7 +108,10 @@ public final class RegisterUnion {
     return (int) (words[index >>> 3] >>> (index & 7) * 6) & 63;
   }
 
-  /** The first register from {@code from} on that is not 0, or the number of registers. */
+  /**
+   * Returns the index of the first non-zero register at or after {@code from}, or the register
+   * count if there is none.
+   */
   public int nextRaised(int from) {
     int index = from;
     while (index < REGISTERS && register(index) == 0) {
@@ -111,7 +120,7 @@ public final class RegisterUnion {
     return index;
   }
 
-  /** Overwrites the registers of a dense value. */
+  /** Overwrites the registers of a dense HyperLogLog with the union. */
   public void writeTo(long dense) {
     long at = dense + HEADER_BYTES;
     for (int i = 0; i < WORDS - 1; i++, at += WORD_BYTES) {
@@ -136,7 +145,8 @@ public final class RegisterUnion {
     if ((bits & TOP_BITS) != 0) {
       return countByHistogram();
     }
-    // Below rank 32 the sum is exact, here and in Redis's order of additions.
+    // With all registers below 32, neither this sum nor Redis's floating-point sum is rounded, so
+    // the estimates match.
     return HyperLogLog.estimate(
         Math.scalb((double) (sum & ~ZEROS_MASK), -WEIGHT_POINT), (int) (sum & ZEROS_MASK));
   }

@@ -2,13 +2,16 @@ package dev.millrace.engine.struct;
 
 import dev.millrace.engine.memory.BlockMover;
 
-/** Moves the entries of a {@link Dict} or the items of a {@link Tree} during a compaction. */
+/** Moves the entries of a {@link Dict} or the items of a {@link Tree} during defragmentation. */
 @FunctionalInterface
 public interface Relocation {
-  /** For a structure whose entries are relocated through another structure. */
+  /** Moves nothing. Use when another structure is responsible for moving the entries. */
   Relocation NONE = (entry, mover) -> entry;
 
-  /** For entries that only this structure references. */
+  /**
+   * Moves entries without updating other references. Use when only the calling structure points to
+   * them.
+   */
   Relocation UNSHARED = (entry, mover) -> mover.compact(entry);
 
   /**
@@ -19,7 +22,7 @@ public interface Relocation {
    */
   long relocate(long entry, BlockMover mover);
 
-  /** Whether this is not {@link #NONE}, so that entries have to be visited. */
+  /** Whether entries may be moved and so have to be visited. False only for {@link #NONE}. */
   @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   default boolean movesEntries() {
     return this != NONE;

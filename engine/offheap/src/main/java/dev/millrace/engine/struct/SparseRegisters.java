@@ -22,7 +22,7 @@ public final class SparseRegisters {
   private static final int RUNS_JOINED = 5;
   private static final int NONE = -1;
 
-  // Positions are offsets into the value, so they stay valid if it moves.
+  // Positions are offsets into the HyperLogLog, so they stay valid if it is reallocated.
   private int index;
   private int at;
   private int first;
@@ -36,7 +36,7 @@ public final class SparseRegisters {
   private int resumeFirst;
   private int resumeIndex;
 
-  /** Resets the search position. Call before working on a different value. */
+  /** Resets the search position. Call before working on a different HyperLogLog. */
   public void begin() {
     resume = NONE;
   }
@@ -49,7 +49,8 @@ public final class SparseRegisters {
   public boolean locate(long address, int bytes, int register) {
     if (resume != NONE && register > resumeIndex) {
       boolean found = search(address, bytes, register, resume, resumeFirst);
-      // The preceding run is needed too; it is unknown if the search matched its first run.
+      // raise() also needs the preceding run. If the resumed search matched at once, that run is
+      // unknown, so search from the start.
       if (found && before != NONE) {
         return true;
       }
@@ -126,7 +127,7 @@ public final class SparseRegisters {
     return length;
   }
 
-  /** The length of the run two positions before the located one. */
+  /** Returns the register count of the second run before the one that {@link #locate} found. */
   private int lengthOf(long address, int bytes) {
     return run(address + beforeThat, address + bytes);
   }
@@ -187,7 +188,10 @@ public final class SparseRegisters {
     return (Memory.getByte(run) & 0xc0) == 0x40 ? 2 : 1;
   }
 
-  /** The number of registers in a run; {@code end} is the end address of the value. */
+  /**
+   * Returns the number of registers in a run. {@code end} is the address at which the HyperLogLog
+   * ends.
+   */
   static int run(long run, long end) {
     int head = Memory.getByte(run);
     if (head < 0) {
@@ -196,7 +200,7 @@ public final class SparseRegisters {
     if ((head & 0x40) == 0) {
       return (head & 0x3f) + 1;
     }
-    // A corrupt value may end in the middle of a run.
+    // A corrupt HyperLogLog may end in the middle of a two-byte opcode.
     int low = run + 1 < end ? Memory.getByte(run + 1) & 0xff : 0;
     return ((head & 0x3f) << 8 | low) + 1;
   }

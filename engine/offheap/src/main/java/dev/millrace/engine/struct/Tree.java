@@ -8,44 +8,47 @@ import dev.millrace.engine.memory.SlabAllocator;
  * An off-heap order-statistic B+tree: an ordered set whose nodes store subtree sizes, so that rank
  * and select take one descent.
  *
- * <p>A slot is two longs: an order prefix, compared as a signed number (flip the top bit of an
- * unsigned value), and a non-zero item, which is an address or number defined by the caller. The
- * comparator only breaks ties between equal prefixes, so most comparisons stay within the node.
- * Duplicates are not allowed.
+ * <p>Each element, called a slot, consists of two longs. The <em>prefix</em> is the primary sort
+ * key, compared as a signed number (flip the top bit of an unsigned value). The <em>item</em> is a
+ * non-zero address or number defined by the caller. The comparator only breaks ties between equal
+ * prefixes, so most comparisons read no memory outside the node. Duplicates are not allowed.
  *
- * <p>Each inner slot starts with a copy of its subtree's first slot, so inner nodes never refer to
- * removed items and an item may be freed right after removal. Leaves are doubly linked for {@link
- * TreeCursor}. The first and last leaves split unevenly so that sorted insertion produces full
- * leaves; other nodes split in the middle. A node less than a quarter full is merged or rebalanced
- * with a neighbour. A small tree is a single growable leaf.
+ * <p>Each inner slot starts with a copy of its subtree's first slot. Inner nodes therefore never
+ * refer to removed items, and an item may be freed right after removal. Leaves are doubly linked
+ * for {@link TreeCursor}. The first and last leaves split unevenly so that sorted insertion
+ * produces full leaves; other nodes split in the middle. A node less than a quarter full is merged
+ * or rebalanced with a neighbour. A small tree is a single growable leaf.
  *
  * <p>Owned by: executor thread.
  */
 public final class Tree extends TreeNodes implements AutoCloseable {
-  /** The order of items whose prefixes are equal. */
+  /** Breaks ties between items that have the same sort prefix. */
   @FunctionalInterface
   public interface Order {
     /** Negative, zero or positive as the item comes before, equals or comes after the other. */
     int compare(long item, long other);
   }
 
-  /** A search key among the slots with the same prefix; usually a reused mutable object. */
+  /**
+   * A search key that is compared with the items that share its sort prefix. Usually a reused
+   * mutable object.
+   */
   @FunctionalInterface
   public interface Target {
     /** Negative, zero or positive as the target comes before, equals or comes after the item. */
     int compareTo(long item);
   }
 
-  /** A target that sorts before every item with the same prefix. */
+  /** A search key that sorts before every item with the same sort prefix. */
   public static final Target BEFORE_ALL = item -> -1;
 
-  /** A target that sorts after every item with the same prefix. */
+  /** A search key that sorts after every item with the same sort prefix. */
   public static final Target AFTER_ALL = item -> 1;
 
-  /** Length of the block that {@link #store} fills. */
+  /** Size of the off-heap state block that {@link #store} writes. */
   public static final int STATE_BYTES = 32;
 
-  /** The item that is being inserted or looked for. */
+  /** A search key that wraps the item being inserted or looked up. */
   private static final class ItemTarget implements Target {
     private final Order order;
     long wanted;
@@ -71,16 +74,16 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     this.sought = new ItemTarget(order);
   }
 
-  /** Number of slots. */
+  /** Returns the number of items in the tree. */
   public long size() {
     return size;
   }
 
   /**
-   * Adds a slot.
+   * Adds an item with its sort prefix.
    *
-   * @return false, without any change, if an equal slot exists
-   * @throws OutOfMemoryError if allocation fails; the slot is not added
+   * @return false, without any change, if an equal item exists
+   * @throws OutOfMemoryError if allocation fails; the item is not added
    */
   public boolean insert(long prefix, long item) {
     if (item == 0) {
@@ -102,9 +105,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Removes a slot.
+   * Removes the item that matches the search key.
    *
-   * @return its item, which the caller must free, or 0 if not found
+   * @return the item, which the caller must free, or 0 if not found
    */
   public long remove(long prefix, Target target) {
     if (root == 0) {
@@ -127,7 +130,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Removes a range of slots by rank.
+   * Removes a range of items by rank.
    *
    * @param removed receives each item in order and may free it; must not use the tree
    */
@@ -151,7 +154,10 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     }
   }
 
-  /** Replaces the item at {@code rank} with one that sorts equally, without reading either. */
+  /**
+   * Replaces the item at {@code rank}. The new item must sort the same as the old one; neither item
+   * is read.
+   */
   public void replace(long rank, long newItem) {
     requireRank(rank);
     if (newItem == 0) {
@@ -164,11 +170,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     }
   }
 
-  /**
-   * The item that equals a target.
-   *
-   * @return 0 when there is none
-   */
+  /** Returns the item that matches the search key, or 0 if there is none. */
   public long find(long prefix, Target target) {
     long leaf = root == 0 ? 0 : leafOf(prefix, target);
     if (leaf == 0) {
@@ -184,7 +186,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     return rank(prefix, sought);
   }
 
-  /** Rank of the item that equals a target, from 0, or -1 when there is none. */
+  /**
+   * Returns the zero-based rank of the item that matches the search key, or -1 if there is none.
+   */
   public long rank(long prefix, Target target) {
     if (root == 0) {
       return -1;
@@ -195,8 +199,8 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Counts the slots before a target, ignoring prefixes. All items must be sorted in the target's
-   * order.
+   * Counts the items before a search key, ignoring sort prefixes. The tree's order must agree with
+   * the key's comparison.
    */
   public long countBefore(Target target) {
     if (root == 0) {
@@ -206,7 +210,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Moves the cursor to the slot at {@code rank}.
+   * Moves the cursor to the item at {@code rank}.
    *
    * @return false if there is none; the cursor is then past the end
    */
@@ -221,7 +225,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Moves the cursor to the first slot at or after a target.
+   * Moves the cursor to the first item at or after a search key.
    *
    * @return false if there is none; the cursor is then past the end
    */
@@ -230,7 +234,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Moves the cursor to the first slot after a target.
+   * Moves the cursor to the first item after a search key.
    *
    * @return false if there is none; the cursor is then past the end
    */
@@ -253,12 +257,12 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     return cursor.isOn();
   }
 
-  /** Puts the cursor on the first slot; false when the tree is empty. */
+  /** Moves the cursor to the first item. Returns false if the tree is empty. */
   public boolean first(TreeCursor cursor) {
     return select(0, cursor);
   }
 
-  /** Puts the cursor on the last slot; false when the tree is empty. */
+  /** Moves the cursor to the last item. Returns false if the tree is empty. */
   public boolean last(TreeCursor cursor) {
     return select(size - 1, cursor);
   }
@@ -273,8 +277,8 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Defragments a few items and, at the start of a node, the node itself. Items may be missed if
-   * lower ranks are removed between steps.
+   * Runs one defragmentation step over a few items. The step that reaches a new node also
+   * defragments that node. Items may be missed if earlier items are removed between steps.
    *
    * @param rank 0 to begin, then the previous result
    * @return the next rank, 0 at the end

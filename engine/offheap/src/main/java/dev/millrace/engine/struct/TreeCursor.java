@@ -1,8 +1,8 @@
 package dev.millrace.engine.struct;
 
 /**
- * A reusable position in a {@link Tree}: on a slot, past the end, or before the start. The tree's
- * methods position it, and modifying the tree invalidates it.
+ * A reusable position in a {@link Tree}: on an item, past the end, or before the start. The tree's
+ * methods position the cursor, and modifying the tree invalidates the cursor.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,18 +29,18 @@ public final class TreeCursor {
     rank = newRank;
   }
 
-  /** Whether the cursor is on a slot. */
+  /** Whether the cursor points at an item. */
   public boolean isOn() {
     return leaf != 0 && index >= 0 && index < TreeNode.count(leaf);
   }
 
-  /** Order prefix of the slot; only while {@link #isOn()}. */
+  /** Returns the current item's sort prefix. Requires {@link #isOn()}. */
   public long prefix() {
     assert isOn() : "the cursor is on no slot";
     return TreeNode.prefix(TreeNode.leafSlot(leaf, index));
   }
 
-  /** Item of the slot; only while {@link #isOn()}. */
+  /** Returns the current item. Requires {@link #isOn()}. */
   public long item() {
     assert isOn() : "the cursor is on no slot";
     return TreeNode.item(TreeNode.leafSlot(leaf, index));
@@ -52,9 +52,10 @@ public final class TreeCursor {
   }
 
   /**
-   * Moves forward by one slot, possibly from before the start or to past the end.
+   * Moves to the next item. The cursor may start before the first item, and may end up past the
+   * last.
    *
-   * @return whether the cursor is on a slot
+   * @return whether the cursor is on an item
    */
   public boolean next() {
     if (leaf == 0) {
@@ -79,9 +80,10 @@ public final class TreeCursor {
   }
 
   /**
-   * Moves back by one slot, possibly from past the end or to before the start.
+   * Moves to the previous item. The cursor may start past the last item, and may end up before the
+   * first.
    *
-   * @return whether the cursor is on a slot
+   * @return whether the cursor is on an item
    */
   public boolean previous() {
     if (leaf == 0 || index < 0) {

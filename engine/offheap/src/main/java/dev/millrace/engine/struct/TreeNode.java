@@ -138,7 +138,10 @@ final class TreeNode {
     Memory.putLong(innerSlot(inner, index) + BELOW, slots);
   }
 
-  /** Fills an inner slot for a child that has at least one slot. */
+  /**
+   * Sets an inner node's key, child pointer and subtree size at an index. The child must not be
+   * empty.
+   */
   static void setChild(long inner, int index, long child, boolean childIsLeaf, long below) {
     long slot = innerSlot(inner, index);
     long first = slot(child, 0, childIsLeaf);
@@ -153,7 +156,10 @@ final class TreeNode {
     set(innerSlot(inner, index), prefix(first), item(first));
   }
 
-  /** Moves the slots from {@code index} on up by one; the count grows by one. */
+  /**
+   * Opens a gap at {@code index} by shifting the following slots, and increments the node's slot
+   * count.
+   */
   static void open(long node, int index, boolean leaf) {
     int count = count(node);
     long from = slot(node, index, leaf);

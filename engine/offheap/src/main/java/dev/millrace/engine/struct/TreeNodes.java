@@ -4,13 +4,13 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * The nodes of a {@link Tree}: descents, and the splitting and merging along the path of the last
- * descent.
+ * Node management for {@link Tree}. A search records its path from the root to a leaf; nodes are
+ * then split or merged along that path.
  *
  * <p>Owned by: executor thread.
  */
 abstract class TreeNodes {
-  /** Enough for 2^64 slots even if inner nodes are only one-sixth full. */
+  /** This height is enough for 2^64 items, even if inner nodes are only one-sixth full. */
   private static final int MAX_HEIGHT = 28;
 
   private static final int LEAF_MIN = TreeNode.LEAF_SLOTS / 4;
@@ -35,7 +35,7 @@ abstract class TreeNodes {
   /** Rank of the first slot of the leaf that {@link #leafOf} found. */
   long rankOfLeaf;
 
-  /** Index in its leaf of the slot that {@link #descendToRank} found. */
+  /** A result of {@link #descendToRank}: the index of the found slot within its leaf. */
   int indexOfRank;
 
   private final long[] path = new long[MAX_HEIGHT];
@@ -51,7 +51,7 @@ abstract class TreeNodes {
     nodeBytes = leafBytes(TreeNode.FIRST_LEAF_SLOTS);
   }
 
-  /** Puts an inner node with one child above the root. */
+  /** Adds a level to the tree: a new root whose only child is the old root. */
   final void raise() {
     long raised = newInner();
     TreeNode.setChild(raised, 0, root, height == 0, size);
@@ -61,8 +61,8 @@ abstract class TreeNodes {
   }
 
   /**
-   * Index of the first slot of a leaf that is at or after the target (after it, when {@code
-   * after}).
+   * Returns the index of the leaf's first slot that is at or after the target. If {@code after} is
+   * set, the slot must be strictly after the target.
    */
   final int position(long leaf, long prefix, Tree.Target target, boolean after) {
     exact = false;
@@ -170,7 +170,7 @@ abstract class TreeNodes {
     return node;
   }
 
-  /** Finds the leaf of an existing rank and records the path to it. */
+  /** Finds the leaf that holds a rank, which must exist, and records the path from the root. */
   final long descendToRank(long rank) {
     long left = rank;
     long node = root;
@@ -204,7 +204,9 @@ abstract class TreeNodes {
     TreeNode.setChild(parent, index + 1, right, leaf, below);
   }
 
-  /** Inserts a slot into the recorded path's leaf, growing or splitting the leaf if it is full. */
+  /**
+   * Inserts a slot into the leaf found by the last descent. A full leaf is grown or split first.
+   */
   final void insertAt(long leaf, int index, long prefix, long item) {
     long target = leaf;
     int at = index;
@@ -276,7 +278,10 @@ abstract class TreeNodes {
     return kept;
   }
 
-  /** Propagates a leaf's new first slot to its ancestors on the recorded path. */
+  /**
+   * Updates the keys in a leaf's ancestors after the leaf's first slot changed. Uses the path of
+   * the last descent.
+   */
   final void firstChanged(long leaf) {
     long node = leaf;
     for (int level = height - 1; level >= 0; level--) {
@@ -288,7 +293,7 @@ abstract class TreeNodes {
     }
   }
 
-  /** Removes slots from the recorded path's leaf, and rebalances along the path. */
+  /** Removes slots from the leaf found by the last descent, and rebalances up to the root. */
   final void removeAt(long leaf, int index, int n) {
     TreeNode.close(leaf, index, n, true);
     size -= n;
@@ -367,8 +372,8 @@ abstract class TreeNodes {
   }
 
   /**
-   * Defragments the recorded path's leaf and the ancestors for which it is the first leaf, and
-   * updates the path.
+   * Defragments the leaf found by the last descent, and each ancestor whose subtree starts with
+   * that leaf. Keeps the recorded path up to date.
    *
    * @return the leaf's current address
    */
@@ -390,7 +395,10 @@ abstract class TreeNodes {
     return moved;
   }
 
-  /** Updates the pointer to the recorded path's node at {@code level} in its parent. */
+  /**
+   * Stores a moved node's new address in its parent. The node is at {@code level} on the path of
+   * the last descent.
+   */
   private void setNode(int level, long node) {
     if (level == 0) {
       root = node;
