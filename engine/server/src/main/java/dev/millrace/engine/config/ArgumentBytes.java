@@ -8,8 +8,8 @@ import java.util.List;
 
 /**
  * Recovers the raw bytes of the command-line arguments, one char per byte. The JVM decodes
- * arguments by locale, so in the {@code C} locale, which is common in containers, {@code main}
- * loses a character such as {@code ä} in a password. The kernel still has the original bytes.
+ * arguments by locale. In the {@code C} locale, common in containers, that corrupts non-ASCII
+ * characters such as {@code ä} in a password. The kernel still has the original bytes.
  *
  * <p>Owned by: the startup thread.
  */

@@ -102,7 +102,10 @@ public final class Config {
     }
   }
 
-  /** Disables persistence and replication in modes without a dataset, overriding the file. */
+  /**
+   * Disables persistence and replication for a Sentinel or voter, which has no dataset. Overrides
+   * the configuration file.
+   */
   void forgetData() {
     if (!mode.keepsData()) {
       persistence.appendonly.value(false);
@@ -114,9 +117,10 @@ public final class Config {
   }
 
   /**
-   * Disables {@code replicaof} if the cluster or the voters assign the role.
+   * Disables {@code replicaof} in cluster mode or with consensus voters, where the role is assigned
+   * automatically.
    *
-   * @return an error message if the configuration conflicts with that, or null
+   * @return an error message if other settings conflict with that mode, or null
    */
   @Nullable String leaveRoleToOthers() {
     boolean isLed = mode.keepsData() && consensus.isOn();
@@ -206,7 +210,7 @@ public final class Config {
   }
 
   /**
-   * CONFIG GET.
+   * Implements CONFIG GET.
    *
    * @param patterns case-insensitive names, or globs that match names and aliases
    * @return the values by name; an exact name keeps the case used in the request
@@ -314,7 +318,8 @@ public final class Config {
   }
 
   private static void restore(List<Directive> directives, List<Object> before, int last) {
-    // Backwards, so that a directive set twice (by name and by alias) gets its oldest value.
+    // Restore in reverse order, so that a directive set twice (by name and by alias) gets its
+    // oldest value.
     for (int i = last; i >= 0; i--) {
       directives.get(i).restore(before.get(i));
     }
@@ -325,8 +330,8 @@ public final class Config {
       try {
         applier.apply();
       } catch (ConfigException refusedOldValue) {
-        // The old value was valid a moment ago, so the cause is external. Keep the restored
-        // setting.
+        // The old value worked a moment ago, so this failure has an external cause. Keep the old
+        // value anyway.
         org.slf4j.LoggerFactory.getLogger(Config.class)
             .warn("Cannot restore the previous value of a setting: {}", refusedOldValue.text());
       }

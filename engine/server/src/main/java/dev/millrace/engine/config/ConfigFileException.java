@@ -17,7 +17,7 @@ public final class ConfigFileException extends Exception {
    * Formats an error with its location.
    *
    * @param product name and version for the heading
-   * @param included for an included file, a space followed by its name
+   * @param included a space and the file name if the error is in an included file; otherwise empty
    * @param line 1-based line number, counting command-line options as lines after the file; 0 if
    *     the error is not specific to a line
    */

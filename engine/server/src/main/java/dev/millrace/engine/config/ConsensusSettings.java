@@ -6,7 +6,10 @@ import static dev.millrace.engine.config.Declarations.Trait.MANY_ARGUMENTS;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Directives for voters, and for the data nodes whose leader they elect. */
+/**
+ * Directives for consensus: they configure the Raft voters and the data nodes, among which the
+ * voters elect a leader.
+ */
 public final class ConsensusSettings {
   private static final int TIMEOUT_MIN = 100;
   private static final int TIMEOUT_MAX = 600_000;
@@ -25,7 +28,10 @@ public final class ConsensusSettings {
   /** Whether a non-leader serves possibly stale reads. */
   public final BooleanDirective staleReads;
 
-  /** Whether a follower serves linearizable reads; on a voter, whether it lists the followers. */
+  /**
+   * On a data node, whether it serves linearizable reads as a follower. On a voter, whether it
+   * lists the followers to clients.
+   */
   public final BooleanDirective followerReads;
 
   ConsensusSettings(Declarations declare) {

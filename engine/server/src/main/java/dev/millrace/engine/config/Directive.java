@@ -168,8 +168,8 @@ public abstract class Directive {
   }
 
   /**
-   * Whether the directive does not apply to this server, so that CONFIG REWRITE leaves its lines
-   * untouched.
+   * Whether the directive is inapplicable in this server's mode. CONFIG REWRITE leaves the lines of
+   * such a directive untouched.
    */
   final boolean isWithoutMeaning() {
     return withoutMeaning;
@@ -195,9 +195,9 @@ public abstract class Directive {
   }
 
   /**
-   * A line for the file.
+   * A configuration file line for CONFIG REWRITE.
    *
-   * @param force whether it is added when the file has no such line yet
+   * @param force whether to append the line if the file has no line to replace
    */
   record FileLine(String text, boolean force) {}
 }

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The classes of keyspace notifications, as the letters of {@code notify-keyspace-events}. */
 public final class KeyspaceEvents {
-  /** Publish to the channel of the key. */
+  /** Flag K: publish the event name on the key's channel. */
   public static final int KEYSPACE = 1;
 
-  /** Publish to the channel of the event. */
+  /** Flag E: publish the key name on the event's channel. */
   public static final int KEYEVENT = 1 << 1;
 
   public static final int GENERIC = 1 << 2;
@@ -30,19 +30,21 @@ public final class KeyspaceEvents {
   /** Accepted for compatibility with Redis 8.8 configuration files. Millrace has no array type. */
   private static final int ARRAY = 1 << 17;
 
-  /** Publish the event and the hash fields that it changed to the channel of the key. */
+  /** Flag S: publish the event name and the changed hash fields on the key's channel. */
   public static final int SUBKEYSPACE = 1 << 18;
 
-  /** Publish the key and the fields to the channel of the event. */
+  /** Flag T: publish the key name and the changed hash fields on the event's channel. */
   public static final int SUBKEYEVENT = 1 << 19;
 
-  /** Publish the event to the channel of each field. */
+  /** Flag I: publish the event name on one channel per changed hash field. */
   public static final int SUBKEYSPACE_ITEM = 1 << 20;
 
-  /** Publish the fields to the channel of the event and the key. */
+  /**
+   * Flag V: publish the changed hash fields on a channel named after both the event and the key.
+   */
   public static final int SUBKEYSPACE_EVENT = 1 << 21;
 
-  /** All channels that name hash fields. */
+  /** Mask of all flags that enable notifications about hash fields. */
   public static final int SUBKEYS =
       SUBKEYSPACE | SUBKEYEVENT | SUBKEYSPACE_ITEM | SUBKEYSPACE_EVENT;
 
@@ -113,7 +115,7 @@ public final class KeyspaceEvents {
       StringBuilder letters = new StringBuilder();
       if ((value & ALL) == ALL) {
         letters.append('A');
-        // Redis leaves these two out here, and so loses them in CONFIG REWRITE.
+        // Redis omits 'o' and 'c' after 'A', so its CONFIG REWRITE loses them. Millrace keeps them.
         append(letters, value, OVERWRITTEN, 'o');
         append(letters, value, TYPE_CHANGED, 'c');
       } else {

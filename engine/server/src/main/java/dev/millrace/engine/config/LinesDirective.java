@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 
 /**
  * A plugin directive that spans many lines, each starting with a subcommand, as in {@code sentinel
- * monitor …}. The plugin receives all lines together, because a line may depend on a later one, and
- * supplies the current lines when the file is rewritten.
+ * monitor …}. The plugin receives all lines together, because a line may depend on a later one. The
+ * plugin also supplies the lines to write when the file is rewritten.
  */
 public final class LinesDirective extends Directive {
   /** Receives the directive's lines after the whole configuration has been read. */

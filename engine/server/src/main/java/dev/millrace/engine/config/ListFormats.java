@@ -39,7 +39,7 @@ final class ListFormats {
     }
   }
 
-  /** Percentiles from 0 to 100. */
+  /** The format of a list of percentiles, each from 0 to 100. */
   static final class Percentiles implements ValueDirective.Format<List<Double>> {
     @Override
     public List<Double> parse(List<String> words, @Nullable List<Double> before, List<Double> now)
@@ -114,7 +114,10 @@ final class ListFormats {
 
   /** A combination of options for shutting down on a signal. */
   static final class ShutdownWords implements ValueDirective.Format<Set<ShutdownMode>> {
-    /** Redis's error, which does not list Valkey's {@code failover}. */
+    /**
+     * Creates the error for an unknown shutdown option. To match Redis, the message omits Valkey's
+     * {@code failover}.
+     */
     private static ConfigException unknownMode() {
       return ChoiceDirective.oneOf(
           EnumSet.range(ShutdownMode.DEFAULT, ShutdownMode.FORCE).toArray(ShutdownMode[]::new));

@@ -45,7 +45,7 @@ final class MemoryText {
     return amount * factor;
   }
 
-  /** The shortest exact form: whole gigabytes, megabytes or kilobytes, else bytes. */
+  /** Formats a size in the largest unit that divides it exactly: gb, mb, kb or bytes. */
   static String format(long bytes) {
     if (bytes > 0 && bytes % GIGA == 0) {
       return bytes / GIGA + "gb";

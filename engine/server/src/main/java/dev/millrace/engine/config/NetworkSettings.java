@@ -67,8 +67,8 @@ public final class NetworkSettings {
     bind = declare.value("bind", new ListFormats.Bind(), List.of("*", "-::*"), MANY_ARGUMENTS);
     bindSourceAddr = declare.text("bind-source-addr", "");
     port = declare.integer("port", 6379, 0, 65535);
-    // The container image changes only the default, so that any configuration file can still
-    // override it.
+    // The container image turns protected mode off by changing the default, so a configuration file
+    // can still turn it on.
     protectedMode = declare.bool("protected-mode", !Boolean.getBoolean("millrace.container"));
     tcpBacklog = declare.integer("tcp-backlog", 511, 0, INT_MAX, IMMUTABLE);
     tcpKeepalive = declare.integer("tcp-keepalive", 300, 0, INT_MAX);

@@ -10,13 +10,18 @@ public final class NumberDirective extends Directive {
     INTEGER,
     OCTAL,
     MEMORY,
-    /** Memory up to 2^64-1. */
+    /** A memory size of up to 2^64-1 bytes. */
     UNSIGNED_MEMORY,
-    /** Memory up to 2^64-1, or a percentage of the memory available to this process. */
+    /**
+     * A memory size of up to 2^64-1 bytes, or a percentage of the memory available to this process.
+     */
     SHARE_OF_MEMORY,
-    /** Memory, or a percentage of {@code maxmemory}, which is stored as a negative number. */
+    /**
+     * A memory size or a percentage of {@code maxmemory}. A percentage is stored as a negative
+     * number.
+     */
     MEMORY_OR_PERCENT,
-    /** Memory, or the word {@code auto}, which is stored as {@link #AUTO}. */
+    /** A memory size or the word {@code auto}, which is stored as {@link #AUTO}. */
     MEMORY_OR_AUTO
   }
 
@@ -186,7 +191,7 @@ public final class NumberDirective extends Directive {
     return all / 100 * percent;
   }
 
-  /** A percentage, as a negative number. */
+  /** Parses a percentage and returns it negated. */
   private static long percent(String text) throws ConfigException {
     String digits = text.substring(0, text.length() - 1);
     if (digits.isEmpty() || !digits.chars().allMatch(c -> c >= '0' && c <= '9')) {

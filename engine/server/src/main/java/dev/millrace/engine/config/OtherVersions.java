@@ -8,9 +8,9 @@ import java.util.stream.Collectors;
 
 /**
  * Handles directives from Valkey and from Redis versions other than 7.0, so that their
- * configuration files load. A directive with an equivalent is mapped to it. One that does not apply
- * is ignored and reported in the server log. An unsupported directive that is unsafe to ignore is
- * rejected unless it is off.
+ * configuration files load. A directive is mapped to its Millrace equivalent if there is one.
+ * Inapplicable directives are ignored and reported in the server log. Unsupported directives that
+ * are unsafe to ignore are accepted only with their "off" value.
  *
  * <p>Immutable and thread-safe.
  */
@@ -28,14 +28,16 @@ final class OtherVersions {
           "aof-rewrite-cpulist", "aof_rewrite_cpulist",
           "bgsave-cpulist", "bgsave_cpulist");
 
-  /** The closest supported value, keyed by directive name and unsupported value. */
+  /** Maps "directive value" pairs that Millrace does not support to the closest supported value. */
   private static final Map<String, String> VALUES =
       Map.of(
           "repl-diskless-load flush-before-load", "disabled",
           "repl-diskless-load flushdb", "disabled",
           "replica-full-sync-buffer-limit 0", "1gb");
 
-  /** Unsupported directives, each with the "off" value that is accepted. */
+  /**
+   * Maps each unsupported directive to its only accepted value, the one that turns the feature off.
+   */
   private static final Map<String, String> ONLY_OFF =
       Map.of(
           "import-mode",
@@ -98,7 +100,10 @@ final class OtherVersions {
     return VALUES.getOrDefault(name + " " + value.toLowerCase(java.util.Locale.ROOT), value);
   }
 
-  /** Whether an enum value is newer than Redis 7.0, and so missing from its error messages. */
+  /**
+   * Whether an enum value was added after Redis 7.0. Error messages omit such values to match Redis
+   * 7.0.
+   */
   static boolean isLaterValue(String word) {
     return word.equals("nothing") || word.endsWith("-lrm");
   }

@@ -49,10 +49,13 @@ public final class PersistenceSettings {
   public final ChoiceDirective<JsonDialect> jsonSourceDialect;
   public final BooleanDirective aofWriteBeforeReply;
 
-  /** Accepted but ignored: a base is always an RDB file. */
+  /** Accepted but ignored: the AOF's base snapshot is always an RDB file. */
   public final BooleanDirective aofUseRdbPreamble;
 
-  /** Accepted but ignored: timestamps are stored in the ledger, never in the AOF itself (L1). */
+  /**
+   * Accepted but ignored: timestamps are stored in the ledger (the AOF's metadata files), never in
+   * the AOF itself (law L1).
+   */
   public final BooleanDirective aofTimestampEnabled;
 
   public final BooleanDirective aofRewriteIncrementalFsync;
@@ -62,8 +65,9 @@ public final class PersistenceSettings {
   public final NumberDirective aofSegmentSize;
 
   /**
-   * Millrace only: total bytes of segments retained for replicas after recovery no longer needs
-   * them. 0 retains none, and {@link NumberDirective#AUTO} scales with the size of the base.
+   * Millrace only: how many bytes of old AOF segments, no longer needed for recovery, are retained
+   * for replicas. 0 retains none, and {@link NumberDirective#AUTO} scales with the size of the base
+   * snapshot.
    */
   public final NumberDirective aofRetentionSize;
 
@@ -74,8 +78,8 @@ public final class PersistenceSettings {
   public final NumberDirective aofRetentionTime;
 
   /**
-   * Millrace only: seconds for which a disconnected replica's position is retained beyond the size
-   * and time limits.
+   * Millrace only: seconds to retain the AOF segments that a disconnected replica needs, even
+   * beyond the retention size and time limits.
    */
   public final NumberDirective aofRetentionGrace;
 

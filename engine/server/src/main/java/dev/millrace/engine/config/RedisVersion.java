@@ -16,7 +16,10 @@ public enum RedisVersion implements ChoiceDirective.Worded {
   V8_6(8, 6, 0),
   V8_8(8, 8, 0);
 
-  /** The newest Redis whose commands are all implemented; 8.0 added vector sets. */
+  /**
+   * The default is the newest Redis version whose commands Millrace fully implements. Redis 8.0
+   * added vector sets, which Millrace lacks.
+   */
   public static final RedisVersion DEFAULT = V7_4;
 
   private final int major;

@@ -5,7 +5,10 @@ public final class Release {
   /** The Redis release whose file formats this server writes; clients see {@link RedisVersion}. */
   public static final String REDIS = "7.0.15";
 
-  /** Millrace's version. {@code VersionTest} keeps it equal to the build's and the manual's. */
+  /**
+   * Millrace's version. {@code VersionTest} checks that the build and the manual use the same
+   * version.
+   */
   public static final String MILLRACE = "0.3.0";
 
   public static final String PRODUCT = "Millrace " + MILLRACE;

@@ -14,7 +14,7 @@ public record ReplicaOf(String host, int port) {
   /** No master. */
   public static final ReplicaOf NO_ONE = new ReplicaOf("", 0);
 
-  /** Placeholder until a leader is elected. No connection is attempted. */
+  /** A dummy master address, used until the voters elect a leader. No connection is attempted. */
   public static final ReplicaOf AWAITED = new ReplicaOf("?", 0);
 
   /** Parses the output of {@link #text}; returns null if it is not a valid host:port. */

@@ -17,7 +17,10 @@ public final class ReplicationSettings {
     SWAPDB
   }
 
-  /** Valkey's {@code yes} means its default codec, LZ4. Millrace has only zstd. */
+  /**
+   * The values of {@code repl-compression}. {@code yes} means zstd, Millrace's only codec; in
+   * Valkey it means LZ4.
+   */
   public enum Compression {
     NO,
     YES,
@@ -38,14 +41,14 @@ public final class ReplicationSettings {
   public final BooleanDirective replicaServeStaleData;
 
   /**
-   * Millrace only: lag in seconds above which a replica is stale. With 0, only the link state
-   * counts.
+   * Millrace only: replication lag in seconds above which a replica is stale. With 0, staleness
+   * depends only on the state of the master link.
    */
   public final NumberDirective replicaMaxStaleness;
 
   /**
-   * Millrace only: number of old datasets kept on disk after full syncs from unrelated masters
-   * replace them.
+   * Millrace only: how many replaced datasets to keep on disk. A dataset is saved before a full
+   * sync from an unrelated master replaces it.
    */
   public final NumberDirective replKeepReplacedDatasets;
 
@@ -62,8 +65,9 @@ public final class ReplicationSettings {
   public final NumberDirective replBacklogTtl;
 
   /**
-   * Millrace only: the largest gap served from the AOF, as a percentage of the newest base. A
-   * larger gap causes a full sync. 0 serves any gap that the AOF covers.
+   * Millrace only: the most missed data that a partial resync sends from the AOF, as a percentage
+   * of the newest base snapshot's size. A replica that missed more gets a full sync. 0 means no
+   * limit.
    */
   public final NumberDirective replLogMaxGapPercent;
 
@@ -79,15 +83,18 @@ public final class ReplicationSettings {
   public final BooleanDirective replSyncLess;
 
   /**
-   * Seconds by which a replica delays applying commands, which it still journals immediately; 0 for
-   * no delay.
+   * Seconds by which a replica delays applying commands; 0 for no delay. The commands are still
+   * written to its AOF immediately.
    */
   public final NumberDirective replApplyDelay;
 
   /** A delayed replica does not apply commands that end after this offset; -1 for no limit. */
   public final NumberDirective replApplyUntil;
 
-  /** Valkey 9.2: a link is compressed if this is on at both ends when it connects. */
+  /**
+   * Compresses a replication link if both master and replica have this enabled at connect time. The
+   * directive comes from Valkey 9.2.
+   */
   public final ChoiceDirective<Compression> replCompression;
 
   public final NumberDirective replPingReplicaPeriod;
@@ -160,7 +167,7 @@ public final class ReplicationSettings {
         declare.choice("propagation-error-behavior", PropagationErrorBehavior.IGNORE);
   }
 
-  /** Whether new replication links use zstd. Any thread. */
+  /** Whether new replication links use zstd. May be called from any thread. */
   public boolean compressesLinks() {
     return replCompression.value() != Compression.NO;
   }

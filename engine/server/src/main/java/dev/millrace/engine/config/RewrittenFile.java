@@ -11,15 +11,16 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * Rewrites a text file that an operator provides, such as a configuration or {@code nodes.conf}. It
- * is replaced atomically where possible. A file that is mounted into a container on its own cannot
- * be renamed over, and its directory may be read-only, so it is overwritten in place:
+ * Rewrites a text file that an operator provides, such as a configuration file or {@code
+ * nodes.conf}. The file is replaced by an atomic rename where possible. That fails for a single
+ * file mounted into a container, or in a read-only directory. The file is then overwritten in
+ * place:
  *
  * <ol>
  *   <li>The file is extended with empty lines, so a full disk leaves the old content valid.
- *   <li>One write replaces all of it, padded with empty lines. A killed process leaves the old or
- *       the new content; only a power failure before the fsync can mix their blocks.
- *   <li>The padding is truncated; a crash leaves it, and readers ignore it.
+ *   <li>One write replaces the whole content, padded with empty lines. A killed process leaves the
+ *       old or the new content; only a power failure before the fsync can mix the two.
+ *   <li>The padding is truncated. If a crash leaves it behind, readers ignore it.
  * </ol>
  *
  * <p>Runs on: any thread but the executor.

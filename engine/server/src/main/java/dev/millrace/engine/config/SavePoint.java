@@ -14,7 +14,10 @@ public record SavePoint(long seconds, long changes) {
   static final List<SavePoint> DEFAULT =
       List.of(new SavePoint(3600, 1), new SavePoint(300, 100), new SavePoint(60, 10000));
 
-  /** Multiple lines accumulate; an empty string clears all rules. */
+  /**
+   * Parses and formats {@code save} rules. Multiple lines accumulate; an empty string clears all
+   * rules.
+   */
   static final class Format implements ValueDirective.Format<List<SavePoint>> {
     @Override
     public List<SavePoint> parse(

@@ -37,7 +37,10 @@ public final class SystemMemory {
         used == UNKNOWN || limit == UNKNOWN ? UNKNOWN : limit - used + cacheBytes());
   }
 
-  /** The cgroup's page cache. AOF writes grow it up to the limit, but the kernel can reclaim it. */
+  /**
+   * Size of the cgroup's page cache. AOF writes can grow the cache up to the cgroup's memory limit,
+   * but the kernel can reclaim it.
+   */
   private long cacheBytes() {
     try {
       return Files.readAllLines(groupFile("memory.stat", "memory.stat")).stream()
@@ -49,7 +52,9 @@ public final class SystemMemory {
     }
   }
 
-  /** The cgroup memory limit; {@link Long#MAX_VALUE} unless it is below the machine's memory. */
+  /**
+   * The cgroup memory limit if it is below the machine's memory; otherwise {@link Long#MAX_VALUE}.
+   */
   public long groupBytes() {
     long limit = ofGroup("memory.max", "memory.limit_in_bytes");
     return limit < ofMachine("MemTotal:") ? limit : UNKNOWN;
@@ -73,7 +78,10 @@ public final class SystemMemory {
     return number(groupFile(file, fileOfFirstVersion));
   }
 
-  /** A container sees its own cgroup as the root; a service's cgroup is a subdirectory. */
+  /**
+   * Locates a cgroup file of this process. A container sees its own cgroup as the root; a service's
+   * cgroup is a subdirectory.
+   */
   private Path groupFile(String file, String fileOfFirstVersion) {
     Path groups = root.resolve("sys/fs/cgroup");
     Path own = groups.resolve(ownGroup()).resolve(file);

@@ -17,7 +17,9 @@ public final class TlsSettings {
 
   /** Which implementation serves the TLS port. */
   public enum Engine {
-    /** As {@link #BORINGSSL}, but Java's engine if clients are asked for certificates. */
+    /**
+     * Java's engine if client certificates are requested; otherwise the same as {@link #BORINGSSL}.
+     */
     AUTO,
     /** BoringSSL if it loads and supports the configuration, otherwise Java's engine. */
     BORINGSSL,

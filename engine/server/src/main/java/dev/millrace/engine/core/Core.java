@@ -10,8 +10,8 @@ import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Statistics;
 
 /**
- * The state shared by all subsystems of a server, created before any of them. Only a package's
- * entry class receives it, and passes each of its classes the parts they need.
+ * The state shared by all subsystems of a server, created before any of them. Only each package's
+ * entry class receives the whole Core; the other classes get just the components they need.
  *
  * @param loading the state and progress of dataset loading
  * @param requests the executor's input ring, for request batches and control tasks

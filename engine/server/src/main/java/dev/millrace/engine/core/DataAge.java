@@ -11,47 +11,62 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An upper bound of the age of a replica's data: of the time since it last had every write of its
- * master (decision 0052).
+ * Tracks an upper bound on the age of a replica's data. The age is the time since the replica last
+ * had all of its master's writes (decision 0052).
  *
- * <p>The replica reads its monotonic clock, then asks where the master's stream ends. Once it has
- * that offset, its data is at least as new as that reading.
+ * <p>To take a sample, the replica notes the time on its monotonic clock and then asks for the
+ * master's replication offset. Once the replica reaches that offset, it has every write made before
+ * the noted time.
  *
  * <p>Owned by: executor thread.
  */
 public final class DataAge {
-  /** The age when there is no bound. */
+  /** Reported as the age when no upper bound is known. */
   public static final long UNKNOWN = -1;
 
-  /** The staleness of a replica that returned without a bound, and has not caught up since. */
+  /**
+   * Reported as the staleness when a replica reconnected with data of unknown age and has not
+   * caught up yet.
+   */
   public static final long UNBOUNDED = Long.MAX_VALUE / 4;
 
-  /** The error of a stale replica that may not serve stale data. */
+  /** The error that a stale replica returns when {@code replica-serve-stale-data} is off. */
   public static final String STALE_ERROR =
       "MASTERDOWN This replica lags by more than replica-max-staleness and replica-serve-stale-data is set to 'no'.";
 
   /**
-   * A master's reply, and the request that it answers.
+   * The result of asking the master for its replication offset.
    *
-   * @param askedNanos the monotonic clock before the request was sent
+   * @param askedNanos the monotonic time just before the request was sent
    */
   public record Sample(StreamPosition position, long askedOffset, long askedNanos) {}
 
-  /** What a restart needs to bound the age again. */
+  /** The state that is saved so that the data's age is still known after a restart. */
   public record Saved(ReplicationId id, List<Mark> marks) {}
 
-  /** Whether new bounds keep arriving. */
+  /** Whether the replica is still getting usable samples of the master's offset. */
   private enum Sampling {
     WORKING,
-    /** The last bounds would grow for ever, although the replica may be current. */
+    /**
+     * No usable samples arrive. An age based on old samples would grow forever, even if the replica
+     * is caught up.
+     */
     FAILING
   }
 
-  /** Why {@code awaitedOffset} is awaited. */
+  /**
+   * The source of {@code awaitedOffset}, the master offset that the replica must reach to be caught
+   * up.
+   */
   private enum Wait {
-    /** The master had it when the link was established, and may have had it for any time. */
+    /**
+     * The master reported the offset when the replica connected, so the missing writes may be
+     * arbitrarily old.
+     */
     RETURN,
-    /** The master had it at {@code awaitedNanos}, and the replica had kept up before. */
+    /**
+     * The master reported the offset at {@code awaitedNanos}. Until then, the replica had kept up.
+     */
     SAMPLE
   }
 
@@ -69,7 +84,7 @@ public final class DataAge {
   private long awaitedNanos;
 
   /**
-   * An age that is unknown.
+   * Creates a tracker whose age is initially unknown.
    *
    * @param limitSeconds {@code replica-max-staleness}
    */
@@ -79,7 +94,7 @@ public final class DataAge {
   }
 
   /**
-   * Notes how far the replica is.
+   * Records the replica's current replication history and offsets.
    *
    * @param appliedOffset less than {@code receivedOffset} only on a delayed replica
    */
@@ -88,8 +103,8 @@ public final class DataAge {
     applied = appliedOffset;
     ReplicationId current = history.nameOfStream(receivedOffset);
     if (!current.equals(id)) {
-      // Not even a mark at the divergence point holds: a partitioned master may have confirmed it
-      // long after its successor went on from there.
+      // Drop the timestamps from the divergence point on, inclusive. A partitioned old master may
+      // have reported that offset as current long after the new master accepted more writes.
       times.forgetFrom(id == null ? 0 : history.validUpTo(id));
       id = current;
       mastersEnd = 0;
@@ -105,7 +120,10 @@ public final class DataAge {
     }
   }
 
-  /** Takes the sample from before a resync, which may have to change the history first. */
+  /**
+   * Records a sample taken before a resync. A sample with a different replication ID is held until
+   * the replica adopts that ID.
+   */
   public void connecting(Sample sample) {
     if (!sample.position().id().equals(id)) {
       ofNextHistory = sample;
@@ -118,7 +136,10 @@ public final class DataAge {
     await(Wait.RETURN, Math.max(awaitedOffset, sample.position().end()));
   }
 
-  /** Takes a sample from while the link is up; false if it is of another history, and ignored. */
+  /**
+   * Records a sample taken while the master link is up. Ignores the sample and returns false if it
+   * has a different replication ID.
+   */
   public boolean sampled(Sample sample) {
     ofNextHistory = null;
     if (!sample.position().id().equals(id)) {
@@ -132,7 +153,10 @@ public final class DataAge {
     return true;
   }
 
-  /** The link works, but the master cannot be asked. The samples so far apply until reached. */
+  /**
+   * Called when the master link is up but the master's offset cannot be queried. Existing samples
+   * stay in use until the replica reaches their offsets.
+   */
   public void samplingFailed() {
     ofNextHistory = null;
     sampling = Sampling.FAILING;
@@ -158,13 +182,13 @@ public final class DataAge {
     awaitedNanos = nanoClock.getAsLong();
   }
 
-  /** The dataset is another one, and has no age until the next {@link #standAt}. */
+  /** Called when the dataset is replaced. The age is unknown until the next {@link #standAt}. */
   void datasetReplaced() {
     received = -1;
     applied = -1;
   }
 
-  /** This server is a master. */
+  /** Discards all samples, because this server is now a master. */
   void forget() {
     datasetReplaced();
     times.forgetFrom(0);
@@ -174,7 +198,7 @@ public final class DataAge {
     awaitedOffset = -1;
   }
 
-  /** The age of the dataset, an intended delay included; or {@link #UNKNOWN}. */
+  /** The age of the dataset, including any {@code repl-apply-delay}; or {@link #UNKNOWN}. */
   public long millis() {
     return millisAt(applied);
   }
@@ -184,20 +208,27 @@ public final class DataAge {
   }
 
   /**
-   * The age by which a failover judges this replica. It is {@link #UNKNOWN} if only the state of
-   * the link is to count, and may be {@link #UNBOUNDED}.
+   * The data age used to decide whether this replica may be promoted in a failover. May be {@link
+   * #UNBOUNDED}. {@link #UNKNOWN} means that only the state of the master link should be
+   * considered.
    */
   public long stalenessMillis() {
     return limitSeconds.getAsLong() == 0 ? UNKNOWN : Math.max(millis(), lagMillis());
   }
 
-  /** Whether it lags by more than {@code replica-max-staleness}, apart from an intended delay. */
+  /**
+   * Whether the replica lags by more than {@code replica-max-staleness}, not counting {@code
+   * repl-apply-delay}.
+   */
   public boolean isStale() {
     long limit = limitSeconds.getAsLong();
     return limit > 0 && lagMillis() > TimeUnit.SECONDS.toMillis(limit);
   }
 
-  /** The age of what was received. Without a bound, for how long it has certainly been behind. */
+  /**
+   * An upper bound on the age of the received data, applied or not. If none is known, returns how
+   * long the replica is known to have been behind.
+   */
   public long lagMillis() {
     long bound = millisAt(received);
     if (bound == UNKNOWN && ofNextHistory != null) {
@@ -213,12 +244,15 @@ public final class DataAge {
     };
   }
 
-  /** How much of the stream the master had at the last sample that has not arrived yet. */
+  /** Bytes by which the replica is behind the master's last sampled offset. */
   public long lagBytes() {
     return Math.max(0, mastersEnd - received);
   }
 
-  /** The reply to a replica of this replica, which makes ages add up along a chain. */
+  /**
+   * Builds the reply to a sub-replica's offset query. The reply includes this replica's own data
+   * age, so ages add up along a replication chain.
+   */
   public StreamPosition position(ReplicationId ownId, long ownEnd, long askedOffset) {
     if (!ownId.equals(id)) {
       return new StreamPosition(ownId, ownEnd, UNKNOWN, UNKNOWN);
@@ -227,7 +261,10 @@ public final class DataAge {
     return new StreamPosition(ownId, end, millisAt(end), millisAt(askedOffset));
   }
 
-  /** The marks for each offset at which a restart may find the dataset; null if there are none. */
+  /**
+   * Returns the timestamps to save, one for each offset that the dataset might have after a
+   * restart; null if there are none.
+   */
   public @Nullable Saved toSave(long durableOffset) {
     List<Mark> marks =
         LongStream.of(applied, durableOffset, received, Long.MAX_VALUE)
@@ -238,7 +275,7 @@ public final class DataAge {
     return id == null || marks.isEmpty() ? null : new Saved(id, marks);
   }
 
-  /** Restores what the previous process knew, before the first {@link #standAt}. */
+  /** Restores the state saved before a restart. Call before the first {@link #standAt}. */
   public void restore(Saved saved) {
     id = saved.id();
     saved.marks().forEach(mark -> times.add(mark.offset(), mark.nanos()));
@@ -246,7 +283,7 @@ public final class DataAge {
     await(Wait.RETURN, mastersEnd);
   }
 
-  /** An age or a staleness that is not {@link #UNKNOWN}, for a message. */
+  /** Formats a data age for a message. The age must not be {@link #UNKNOWN}. */
   public static String describe(long millis) {
     return millis >= UNBOUNDED
         ? "of unknown age"

@@ -27,8 +27,8 @@ import dev.millrace.engine.value.ValueTypes;
 import java.util.function.Consumer;
 
 /**
- * The dataset and the state that commands use with it: keyspace, watches, and the effects of the
- * running command or transaction.
+ * The dataset and the related state that commands use: the keyspace, watched keys, and the writes
+ * that the running command or transaction will propagate.
  *
  * <p>Owned by: executor thread.
  */
@@ -66,7 +66,10 @@ public final class Dataset implements AutoCloseable {
   /** The internal client that replays the AOF. Its replies are discarded. */
   public final Client internal;
 
-  /** The client for the server's own queries, usable even while {@link #internal} is loading. */
+  /**
+   * The client through which the server queries itself. It is usable even while the {@link
+   * #internal} client is replaying the AOF.
+   */
   public final Client asking;
 
   public final Call call;

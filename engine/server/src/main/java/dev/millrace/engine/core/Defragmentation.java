@@ -6,9 +6,10 @@ import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 
 /**
- * Runs active defragmentation: a check at each tick, and a slice after each round while memory is
- * fragmented. It changes no data and propagates nothing, so it also runs on a replica, during a
- * snapshot and while clients are paused.
+ * Runs active defragmentation. Each timer tick checks for fragmentation. While memory is
+ * fragmented, a little work is done after each executor loop iteration. Defragmentation changes no
+ * data and propagates nothing, so it also runs on a replica, during a snapshot and while clients
+ * are paused.
  *
  * <p>Owned by: executor thread.
  */

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * Holds a dataset's active dispatcher: the one that serves clients or, during an AOF replay, the
  * replay's dispatcher.
  *
- * <p>This is the only circular dependency in the wiring. The dispatcher consults the guards before
- * each command, and the guards' dependencies (scripts, eviction, the AOF) call back into the
- * dispatcher.
+ * <p>This holder resolves the server's only circular dependency. The dispatcher runs admission
+ * checks before each command. Those checks depend on scripts, eviction and the AOF, which call back
+ * into the dispatcher.
  *
  * <p>Owned by: the thread that owns the dataset.
  */

@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Active expiry: deletes some expired keys at each tick, and continues after each round if there
- * are many.
+ * Active expiry: deletes some expired keys at each timer tick. If many keys have expired, it also
+ * runs after each executor loop iteration.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,10 +29,10 @@ public final class ExpirySearch implements Periodic, Slice {
   /**
    * Creates the job.
    *
-   * @param streamHasRoom whether the journal and replicas are keeping up (L7)
+   * @param streamHasRoom whether AOF writes and replicas are keeping up (law L7)
    * @param commands the total command count, used to detect client activity
-   * @param propagate appends the deletions to the replication stream, before any snapshot can start
-   *     without them
+   * @param propagate appends the deletions to the replication stream; called at once, so that no
+   *     snapshot can start in between
    */
   public ExpirySearch(
       Environment environment,
@@ -80,8 +80,8 @@ public final class ExpirySearch implements Periodic, Slice {
   }
 
   /**
-   * The dataset must not change during a pause. Deletions are also propagated, so they are subject
-   * to backpressure from the journal and replicas.
+   * Whether expired keys may be deleted now. The dataset must not change while clients are paused.
+   * Deletions are replicated, so they also wait when AOF writes or replicas fall behind.
    */
   private boolean mayDelete(long nowMillis) {
     return wanted && !clients.pauses().isPaused(nowMillis) && streamHasRoom.getAsBoolean();

@@ -17,16 +17,19 @@ public final class Loading {
     BLOCKING,
     /** Clients get {@code -LOADING} while a full sync is loaded alongside an empty dataset. */
     FIRST_SYNC,
-    /** All commands run on the old dataset while an earlier state of it is being loaded. */
+    /**
+     * All commands keep running on the current dataset while a rollback loads an earlier version in
+     * the background.
+     */
     BESIDE,
     /** The old dataset is served while a full sync is loaded alongside it. */
     ASYNC
   }
 
   /**
-   * Whether a load of this size should be visible to clients. Redis serves no client until it has
-   * loaded {@code loading-process-events-interval-bytes}, so smaller loads are never observed.
-   * Millrace serves the old dataset during them.
+   * Whether a load is large enough for clients to see the loading state. Redis serves no client
+   * until it has loaded {@code loading-process-events-interval-bytes}, so its clients never observe
+   * smaller loads. During such small loads, Millrace serves the old dataset.
    */
   public static boolean isSeen(Config config, long bytes) {
     return bytes > config.persistence.loadingProcessEventsIntervalBytes.value();
@@ -72,7 +75,10 @@ public final class Loading {
     return kind == Kind.ASYNC || kind == Kind.FIRST_SYNC;
   }
 
-  /** Whether the dataset is absent, or about to lose writes by a rollback. */
+  /**
+   * Whether the load prevents promotion to master: the dataset is not loaded yet, or a rollback is
+   * about to discard writes.
+   */
   public boolean preventsPromotion() {
     return isUnderWay() && !isAsync();
   }

@@ -7,8 +7,8 @@ import java.util.function.BooleanSupplier;
 /**
  * Suspends expiry on a master while clients are paused: expired keys are hidden instead of deleted.
  *
- * <p>A script or transaction that is running when the pause starts may still write. Replicas need
- * an expired key's DEL before such a write, so hiding starts only after it has finished.
+ * <p>If a script or transaction is running when the pause starts, expiry continues until it ends.
+ * It may still write to an expired key, and replicas must receive that key's DEL first.
  *
  * <p>Owned by: executor thread.
  */

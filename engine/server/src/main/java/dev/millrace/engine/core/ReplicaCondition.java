@@ -6,7 +6,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks whether the dataset matches the replication stream, and therefore whether it may be
- * served, saved or promoted (L5). The state outlives the master link, because reconnecting or
+ * served, saved or promoted (law L5). The state outlives the master link, because reconnecting or
  * switching masters does not restore a missing write.
  *
  * <p>Owned by: executor thread. Any thread may call {@link #isStuck}, but may see a stale value.
@@ -14,10 +14,13 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaCondition {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCondition.class);
 
-  /** Keeps one reason against a promotion across a restart. */
+  /**
+   * Persists one reason why this replica must not be promoted, so that the reason survives a
+   * restart.
+   */
   public interface Memory {
     /**
-     * The reason saved by the previous run, if it still applies. Only the first call returns it.
+     * Returns the reason saved before the restart, if it still applies. Later calls return null.
      */
     @Nullable String recall();
 
@@ -58,12 +61,15 @@ public final class ReplicaCondition {
     this.age = age;
   }
 
-  /** How far behind its master the dataset is in time. */
+  /** The tracker of the data's age: how far, in time, the dataset lags behind the master. */
   public DataAge age() {
     return age;
   }
 
-  /** Sets the persistent store. Call before replicating from the first master. */
+  /**
+   * Sets where the "stuck" and "lost a write" states are persisted. Call before replication first
+   * starts.
+   */
   public void rememberIn(Memory stuck, Memory lostWrite) {
     stuckMemory = stuck;
     lostWriteMemory = lostWrite;
@@ -77,15 +83,19 @@ public final class ReplicaCondition {
     return match != Match.TORN;
   }
 
-  /** Whether the dataset may be saved as the state of the stream at its offset. */
+  /**
+   * Whether a snapshot may be saved, which requires that the dataset matches its replication
+   * offset.
+   */
   public boolean mayBeSaved() {
     return match == Match.AT_OFFSET;
   }
 
   /**
-   * Whether Sentinel, the cluster or the voters may promote this replica; an operator always may.
-   * They choose by offset, so the dataset must match its offset. Missing keys do not prevent
-   * promotion: {@code repl-sync-less} accepts their loss, and cannot be combined with voters.
+   * Whether an automatic failover (by Sentinel, the cluster or the voters) may promote this
+   * replica. An operator can always promote it. Failovers choose by replication offset, so the
+   * dataset must match its offset. Keys missing because of {@code repl-sync-less} do not prevent
+   * promotion: that option accepts their loss, and cannot be combined with voters.
    */
   public boolean mayBePromoted() {
     return match == Match.AT_OFFSET
@@ -119,7 +129,10 @@ public final class ReplicaCondition {
     return stuckReason;
   }
 
-  /** Number of replicated commands that have failed since the full sync was skipped. */
+  /**
+   * Number of replicated commands that have failed since {@code repl-sync-less} skipped the full
+   * sync.
+   */
   public long failedForMissingKeys() {
     return failedForMissingKeys;
   }
@@ -145,14 +158,17 @@ public final class ReplicaCondition {
     }
   }
 
-  /** Whether {@link #lostWrite} has shown that the dataset needs a full sync. */
+  /**
+   * Whether a replicated write has failed ({@link #lostWrite}), so that the dataset needs a full
+   * sync.
+   */
   public boolean lacksWrite() {
     return lacksWrite;
   }
 
   /**
-   * Called when a master is configured: a replica that was stuck or lacked a write before this
-   * start still does.
+   * Called when a master is configured. Restores the "stuck" and "lost a write" states that were
+   * saved before the restart.
    */
   public void following() {
     String lost = lostWriteMemory == null ? null : lostWriteMemory.recall();
@@ -166,7 +182,10 @@ public final class ReplicaCondition {
     }
   }
 
-  /** Records that the command at {@code offset} cannot be executed. It has changed nothing. */
+  /**
+   * Records that replication is stuck because the command at {@code offset} cannot be executed. The
+   * command left the dataset unchanged.
+   */
   public void stuck(String reason, long offset) {
     if (stuckReason == null) {
       LOG.error(
@@ -222,7 +241,8 @@ public final class ReplicaCondition {
   /**
    * Resets the state on promotion, because a master's dataset is complete by definition.
    *
-   * @param awaitsBase whether the AOF holds a different dataset until {@link #baseWritten}
+   * @param awaitsBase whether the AOF differs from the dataset; if so, the dataset counts as
+   *     diverged until {@link #baseWritten} is called
    */
   public void promoted(boolean awaitsBase) {
     age.forget();

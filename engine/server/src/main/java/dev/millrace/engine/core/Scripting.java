@@ -27,8 +27,8 @@ public final class Scripting implements AutoCloseable {
   private final OnceCommand once;
 
   /**
-   * Creates an empty script cache, and registers to receive the libraries in the RDB files that
-   * {@code dataset} loads.
+   * Creates an empty script cache. Also registers a callback that loads the function libraries
+   * found in RDB files.
    */
   public Scripting(Config config, CommandTable commands, Dataset dataset) {
     Supplier<ScriptRunner> runner = () -> dataset.dispatching.current().scripts();
@@ -68,7 +68,10 @@ public final class Scripting implements AutoCloseable {
     return once;
   }
 
-  /** The job that starts Lua soon after the server, so that the first script need not wait. */
+  /**
+   * Returns the job that initializes Lua soon after startup, so that the first script need not
+   * wait.
+   */
   public Periodic warmUp(long startedMillis) {
     return new ScriptsMadeReady(scripts::prepare, startedMillis);
   }

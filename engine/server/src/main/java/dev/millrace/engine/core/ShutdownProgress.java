@@ -16,11 +16,11 @@ public final class ShutdownProgress {
     AWAITS_REPLICAS,
     /** Waiting for the check that the AOF files still exist and are intact. */
     AWAITS_CHECK,
-    /** Waiting for a base that contains the keys missing from the AOF. */
+    /** Waiting for a new base snapshot, because the AOF lacks some keys. */
     AWAITS_BASE,
     /**
-     * Waiting for the current round to end, and for any running snapshot, which lacks the latest
-     * writes.
+     * Waiting to start the final save. The executor loop iteration and any running snapshot must
+     * end first; that snapshot lacks the latest writes.
      */
     AWAITS_SAVE,
     SAVING,

@@ -6,23 +6,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's reply to {@code REPLCONF position <offset>}: where the stream of the master at the top
- * of the chain ends. It holds durations and no times, so clocks need not be synchronised.
+ * A server's reply to {@code REPLCONF position <offset>}. It reports the replication offset of the
+ * top-level master in a replication chain. It holds durations instead of timestamps, so clocks need
+ * not be synchronised.
  *
  * <pre>
  *   +‹replication ID› ‹end› ‹endAgeMillis› ‹askedAgeMillis›
  * </pre>
  *
- * @param end the furthest offset that the server knows of
- * @param endAgeMillis the stream ended there at most so long ago: 0 on a master, -1 if unknown
- * @param askedAgeMillis the same for the offset in the request
+ * @param end the highest master offset that the server knows of
+ * @param endAgeMillis upper bound on the time since the master was at that offset: 0 on a master,
+ *     -1 if unknown
+ * @param askedAgeMillis upper bound on the time since the master was at the offset in the request
  */
 public record StreamPosition(ReplicationId id, long end, long endAgeMillis, long askedAgeMillis) {
-  // Twelve digits of milliseconds still fit a long as nanoseconds.
+  // Ages are limited to 12 digits, so that converting milliseconds to nanoseconds cannot overflow.
   private static final Pattern REPLY =
       Pattern.compile("\\+([0-9a-f]{40}) (\\d{1,18}) (-1|\\d{1,12}) (-1|\\d{1,12})( .*)?");
 
-  /** Reads a reply; null if it is something else. */
+  /** Parses a reply to {@code REPLCONF position}; returns null if it has a different format. */
   public static @Nullable StreamPosition parse(String reply) {
     Matcher words = REPLY.matcher(reply);
     if (!words.matches()) {
@@ -35,12 +37,14 @@ public record StreamPosition(ReplicationId id, long end, long endAgeMillis, long
         Long.parseLong(words.group(4)));
   }
 
-  /** An upper bound in nanoseconds as one in milliseconds; -1 stays. */
+  /**
+   * Converts nanoseconds to milliseconds, rounding up. Returns -1 (unknown) for a negative input.
+   */
   public static long millisAtMost(long nanos) {
     return nanos < 0 ? -1 : Math.ceilDiv(nanos, 1_000_000);
   }
 
-  /** The reply, without its {@code +}. */
+  /** Formats the reply, without the leading {@code +}. */
   public String text() {
     return id + " " + end + " " + endAgeMillis + " " + askedAgeMillis;
   }

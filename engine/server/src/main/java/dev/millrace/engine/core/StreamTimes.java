@@ -3,22 +3,26 @@ package dev.millrace.engine.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps replication offsets to times over an unlimited period, in bounded memory (L7). When full, it
- * drops the mark that adds the least precision relative to its age, which widens the reported
- * bounds by a few percent. Times come from the monotonic clock.
+ * Maps replication offsets to times, using a bounded number of (offset, time) entries (law L7). It
+ * can cover an unlimited period: when full, it drops the entry that adds the least precision for
+ * its age. That costs a few percent of precision. Times come from the monotonic clock.
  *
  * <p>Owned by: executor thread.
  */
 public final class StreamTimes {
   private static final int MARKS = 512;
 
-  /** At {@code nanos} the stream did not extend beyond {@code offset}. */
+  /** Records that the replication offset was at most {@code offset} at the time {@code nanos}. */
   public record Mark(long offset, long nanos) {}
 
-  // An offset at which the stream paused has a mark for each end of the pause.
+  // If the offset stayed the same for a while, it has two entries: for the start and the end of the
+  // idle period.
   private final TimeIndex marks = new TimeIndex(MARKS);
 
-  /** Adds a mark; marks may arrive in any order. A mark that is implied by another is dropped. */
+  /**
+   * Records the replication offset at a point in time. Entries may arrive in any order. Redundant
+   * entries are dropped.
+   */
   public void add(long offset, long atNanos) {
     int place = marks.countUpToOffset(offset);
     if (place > 0 && marks.time(place - 1) - atNanos >= 0) {
@@ -38,30 +42,39 @@ public final class StreamTimes {
     marks.insert(place, offset, atNanos);
   }
 
-  /** Discards the marks at or after {@code offset}, where the replication history has changed. */
+  /**
+   * Discards the entries at or after {@code offset}, because the replication history diverged
+   * there.
+   */
   public void forgetFrom(long offset) {
     marks.truncate(marks.countUpToOffset(offset - 1));
   }
 
-  /** A lower bound of how long ago the byte at {@code offset} was written; 0 at the end. */
+  /**
+   * Returns a lower bound on the time since the byte at {@code offset} was written; 0 if no higher
+   * offset is recorded.
+   */
   public long nanosAtLeast(long offset, long nowNanos) {
     int next = marks.countUpToOffset(offset);
     return next == marks.size() ? 0 : Math.max(0, nowNanos - marks.time(next));
   }
 
-  /** An upper bound of how long ago the stream ended at {@code offset}; -1 if there is none. */
+  /**
+   * Returns an upper bound on the time since the replication offset was last at {@code offset}; -1
+   * if unknown.
+   */
   public long nanosAtMost(long offset, long nowNanos) {
     int next = marks.countUpToOffset(offset);
     return next == 0 ? -1 : Math.max(0, nowNanos - marks.time(next - 1));
   }
 
-  /** The newest mark that is not beyond {@code offset}. */
+  /** Returns the newest entry at or before {@code offset}, or null. */
   @Nullable Mark newestUpTo(long offset) {
     int next = marks.countUpToOffset(offset);
     return next == 0 ? null : new Mark(marks.offset(next - 1), marks.time(next - 1));
   }
 
-  /** The offset of the newest mark; -1 if there are no marks. */
+  /** The highest recorded offset, or -1 if none is recorded. */
   long lastOffset() {
     return marks.size() == 0 ? -1 : marks.offset(marks.size() - 1);
   }

@@ -1,8 +1,9 @@
 package dev.millrace.engine.core;
 
 /**
- * Marks of a replication offset and a time, ascending in both, in a ring of fixed size (L7). Its
- * owner chooses the clock, and which marks to drop when it is full. It allocates nothing.
+ * A fixed-size ring buffer (law L7) of marks. A mark is a pair of a replication offset and a time;
+ * both ascend from mark to mark. The caller chooses the clock, and which marks to drop when the
+ * buffer is full. No operation allocates.
  *
  * <p>Owned by: one thread.
  */
@@ -33,12 +34,15 @@ public final class TimeIndex {
     return times[slot(mark)];
   }
 
-  /** The number of marks at or before an offset, which is the index of the first mark after it. */
+  /**
+   * Counts the entries at or before an offset. The result is also the index of the first later
+   * entry.
+   */
   public int countUpToOffset(long offset) {
     return countUpTo(offsets, offset);
   }
 
-  /** The number of marks at or before a time. */
+  /** Counts the entries at or before a time. */
   public int countUpToTime(long time) {
     return countUpTo(times, time);
   }
@@ -52,7 +56,10 @@ public final class TimeIndex {
     insert(size, offset, time);
   }
 
-  /** Inserts before a mark. The index must not be full. */
+  /**
+   * Inserts an entry at position {@code mark}, shifting the later entries. The buffer must not be
+   * full.
+   */
   public void insert(int mark, long offset, long time) {
     for (int i = size++; i > mark; i--) {
       set(i, offset(i - 1), time(i - 1));
@@ -67,12 +74,12 @@ public final class TimeIndex {
     }
   }
 
-  /** Keeps only the first {@code count} marks. */
+  /** Keeps only the first {@code count} entries. */
   public void truncate(int count) {
     size = count;
   }
 
-  /** Of the marks at or before an offset, keeps only the newest. */
+  /** Drops the entries at or before an offset, except for the newest of them. */
   public void dropBefore(long offset) {
     while (size > 1 && offset(1) <= offset) {
       first = slot(1);

@@ -1,6 +1,6 @@
 /**
- * What the subsystems of a server share: the dataset with its scripts, the loading state, and the
- * deletion of expired keys. Begin with {@code Core}.
+ * State shared by a server's subsystems: the dataset with its scripts, the loading state, and key
+ * expiry. Start reading at {@code Core}.
  */
 @NullMarked
 package dev.millrace.engine.core;

@@ -19,14 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link DataAge} across a restart, in {@code <AOF directory>.age}. An outdated file only
- * makes the data seem older. Its one line is:
+ * Persists the {@link DataAge} across a restart, in {@code <AOF directory>.age}. An outdated file
+ * is safe: it only makes the data seem older. The file has one line:
  *
  * <pre>
  *   ‹replication ID› ‹boot ID› ‹monotonic ns› ‹Unix ms› [‹offset› ‹age in ns›] …
  * </pre>
  *
- * <p>The monotonic clock measures the downtime. After a reboot, only the wall clock can.
+ * <p>Downtime is measured with the monotonic clock, or with the wall clock if the machine has
+ * rebooted.
  *
  * <p>Owned by: executor thread; the file is written by a background thread.
  */
@@ -41,14 +42,17 @@ final class AgeFile implements AutoCloseable {
   private String bootId = NO_BOOT_ID;
   private DataAge.@Nullable Saved saved;
 
-  /** Touches no file yet. */
+  /** Creates the instance without doing any file I/O. */
   AgeFile(Environment environment, Path logDirectory, Executor owner, LongSupplier clockMillis) {
     this.environment = environment;
     this.path = logDirectory.resolveSibling(logDirectory.getFileName() + ".age");
     this.file = new LineFile(environment, path, "how recent its data is", owner, clockMillis);
   }
 
-  /** Reads the file, on the thread that starts the server; null if there is none. */
+  /**
+   * Reads the saved state, or returns null if the file is missing or unreadable. Runs on the
+   * startup thread.
+   */
   DataAge.@Nullable Saved read() {
     bootId = bootId();
     try {
@@ -87,7 +91,7 @@ final class AgeFile implements AutoCloseable {
     }
   }
 
-  /** Replaces the content soon, if it has changed; null deletes the file. */
+  /** Writes the state in the background if it has changed. Passing null deletes the file. */
   void save(DataAge.@Nullable Saved next) {
     if (!Objects.equals(next, saved)) {
       saved = next;

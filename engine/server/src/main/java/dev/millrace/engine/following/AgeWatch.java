@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link DataAge} up to date: runs a {@link PositionProbe} while the link is up, saves
- * the age for a restart, and reports it in INFO and in the server log.
+ * Keeps a replica's {@link DataAge} up to date by running a {@link PositionProbe} while the master
+ * link is up. Also persists the age, and reports it in INFO and in the server log.
  *
  * <p>Owned by: executor thread.
  */
@@ -30,10 +30,13 @@ final class AgeWatch implements Periodic, AutoCloseable {
   private static final long SAVE_MILLIS = 2000;
   private static final long WARN_AGAIN_MILLIS = 3_600_000;
 
-  /** Samples are a second apart, so a replica that keeps up stays below this. */
+  /**
+   * Data age below which a replica counts as caught up. It allows for the one-second interval
+   * between samples of the master's offset.
+   */
   static final long CURRENT_MILLIS = 3000;
 
-  /** What the server log has reported last. */
+  /** The staleness state that was last written to the server log. */
   private enum Reported {
     CURRENT,
     STALE
@@ -72,7 +75,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
         new AgeFile(calls.environment(), config.persistence.logDirectory(), executor, clockMillis);
   }
 
-  /** Restores what the previous process knew. Does I/O, on the thread that starts the server. */
+  /** Restores the data age saved before the restart. Reads a file on the startup thread. */
   void start(boolean isReplicaWithAof) {
     DataAge.Saved saved = file.read();
     if (saved != null && isReplicaWithAof) {
@@ -80,7 +83,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
     }
   }
 
-  /** Takes the sample from the handshake of {@code from}. */
+  /**
+   * Records the master offset sampled during a link's handshake, unless that link has been
+   * replaced.
+   */
   void connecting(MasterLink from, DataAge.Sample sample) {
     if (link.is(from)) {
       update();
@@ -88,8 +94,11 @@ final class AgeWatch implements Periodic, AutoCloseable {
     }
   }
 
-  /** Tells the age how far this replica is, and starts or ends the probe. After each round. */
-  @SuppressWarnings("ReferenceEquality") // each connection has one instance
+  /**
+   * Passes the replica's current offsets to {@link DataAge}, and starts or stops the {@link
+   * PositionProbe}. Called after each executor loop iteration.
+   */
+  @SuppressWarnings("ReferenceEquality") // there is one LinkEnds instance per connection
   void update() {
     MasterLink open = link.get();
     LinkEnds connection = open == null ? null : open.ends();
@@ -122,7 +131,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
     }
   }
 
-  /** Without an AOF, several servers may share the directory. */
+  /**
+   * Saves the data age, but only if the AOF is enabled. Without an AOF, several servers may share
+   * the directory.
+   */
   private void save() {
     if (config.persistence.appendonly.value()) {
       file.save(age.toSave(storage.keptLog().durableOffset()));
@@ -148,7 +160,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
     }
   }
 
-  /** Writes the fields of a replica's INFO, after an {@link #update}. */
+  /** Writes the INFO fields about data age and lag. Call {@link #update} first. */
   void write(InfoWriter out) {
     out.field("master_data_age_ms", age.millis());
     out.field("master_data_stale", age.isStale());
@@ -156,7 +168,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
     out.field("master_catch_up_seconds", catchUpSeconds());
   }
 
-  /** At the present rate; -1 while the lag does not shrink, or is not known. */
+  /**
+   * Estimates the seconds needed to catch up at the current rate; -1 if the lag is unknown or not
+   * shrinking.
+   */
   private long catchUpSeconds() {
     long lagMillis = age.lagMillis();
     if (probing == null || lagMillis == DataAge.UNKNOWN) {
@@ -169,7 +184,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
     return isGaining ? (long) Math.ceil(age.lagBytes() / gainBytesPerSecond) : -1;
   }
 
-  /** The server stops, and its link has ended. */
+  /** Saves the final data age at shutdown, after the master link has closed. */
   void stop() {
     update();
     save();
@@ -183,7 +198,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
     file.close();
   }
 
-  /** The probe beside one connection of the link. What an earlier probe delivers is ignored. */
+  /**
+   * Runs a {@link PositionProbe} for the lifetime of one connection to the master. Results that
+   * arrive after that connection has ended are ignored.
+   */
   private final class Probing implements PositionProbe.Listener {
     final LinkEnds connection;
     final PositionProbe probe;

@@ -1,10 +1,10 @@
 package dev.millrace.engine.following;
 
 /**
- * Where {@code MILLRACE APPLY UNTIL} stops a delayed replica.
+ * The point at which {@code MILLRACE APPLY UNTIL} stops a delayed replica.
  *
- * @param offset nothing that ends after it is applied
- * @param millis nothing that was received after this Unix time is applied
+ * @param offset commands that end after this replication offset are not applied
+ * @param millis commands received after this Unix time are not applied
  */
 record ApplyLimit(long offset, long millis) {
   static final ApplyLimit NONE = new ApplyLimit(Long.MAX_VALUE, Long.MAX_VALUE);

@@ -11,9 +11,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persists an {@link ApplyLimit}, so that a restart does not apply the bad write that the limit was
- * set to avoid. The file {@code <AOF directory>.until} holds the offset and the time, separated by
- * a space. It exists only while a limit is set.
+ * Persists a delayed replica's {@link ApplyLimit}. Operators set the limit to stop before a bad
+ * write, so a restart must not forget it. The file {@code <AOF directory>.until} holds the offset
+ * and the time, separated by a space. The file exists only while a limit is set.
  *
  * <p>Owned by: executor thread; a background thread writes the file.
  */
@@ -66,8 +66,8 @@ final class ApplyLimitFile implements AutoCloseable {
   }
 
   /**
-   * Updates a saved limit that was changed by other means, such as CONFIG SET or a promotion, and
-   * retries a failed write. A limit that comes only from the configuration is not saved.
+   * Updates the file if the saved limit has since changed, for example by CONFIG SET or a
+   * promotion. Also retries a failed write. A limit set only in the configuration is not saved.
    */
   void follow(ApplyLimit current) {
     if (hasLimit() && !limit.equals(current)) {

@@ -5,9 +5,9 @@ import dev.millrace.engine.persistence.ArrivalTimes;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how much of the replication stream a delayed replica should apply: everything received at
- * least {@code repl-apply-delay} ago, or everything while catching up, but never beyond the apply
- * limit.
+ * Decides how much of the replication stream a delayed replica should apply. Normally that is
+ * everything received at least {@code repl-apply-delay} ago. Catch-up mode ignores the delay. The
+ * {@link ApplyLimit} is never exceeded.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,9 +20,9 @@ final class ApplySchedule {
   private boolean catchingUp;
 
   /**
-   * Starts with only the configured delay and limit.
+   * Creates a schedule from {@code repl-apply-delay} and {@code repl-apply-until}.
    *
-   * @param arrivals arrival times of the unapplied part of the stream
+   * @param arrivals arrival times of the unapplied part of the replication stream
    */
   ApplySchedule(ReplicationSettings settings, ArrivalTimes arrivals) {
     this.settings = settings;
@@ -38,14 +38,18 @@ final class ApplySchedule {
     arrivals.note(end, nowMillis);
   }
 
-  /** Discards the arrival times before {@code offset}, which has been applied. */
+  /**
+   * Called when the replication stream is applied up to {@code offset}. Discards the earlier
+   * arrival times.
+   */
   void applied(long offset) {
     arrivals.forgetBefore(offset);
   }
 
   /**
-   * Returns the offset up to which the stream should be applied now, given that it ends at {@code
-   * end}.
+   * Returns the offset up to which commands should be applied now.
+   *
+   * @param end the offset received so far
    */
   long due(long end, long nowMillis) {
     long time = catchingUp ? nowMillis : nowMillis - delayMillis(settings);
@@ -62,7 +66,7 @@ final class ApplySchedule {
     return until < 0 ? NONE : until;
   }
 
-  /** Whether a limit is set and everything up to it has been passed to the applier. */
+  /** Whether applying has stopped because the {@link ApplyLimit} has been reached. */
   boolean isHeld(long given, long end, long nowMillis) {
     if (until() == NONE && untilMillis > nowMillis) {
       return false;
@@ -99,7 +103,10 @@ final class ApplySchedule {
     return new ApplyLimit(until(), untilMillis);
   }
 
-  /** Restores the limit from before a restart, unless the configured offset is lower. */
+  /**
+   * Restores the limit saved before a restart. If {@code repl-apply-until} is lower than the saved
+   * offset, the lower value wins.
+   */
   void restore(ApplyLimit saved) {
     if (saved.offset() < until()) {
       until(saved.offset());
@@ -107,7 +114,10 @@ final class ApplySchedule {
     untilMillis = saved.millis();
   }
 
-  /** Ignores the delay, but not the limit, until {@link #resume}. */
+  /**
+   * Enters catch-up mode, which ignores the delay until {@link #resume}. The {@link ApplyLimit}
+   * still applies.
+   */
   void catchUp() {
     catchingUp = true;
   }

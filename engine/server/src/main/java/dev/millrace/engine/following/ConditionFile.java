@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers across a restart that a replica is stuck, or that a write of its master has failed. The
- * master may be gone by then, and the replica would be promoted without those writes.
+ * Persists the fact that replication is stuck, or that a replicated write has failed. Otherwise, if
+ * the master is down after a restart, this replica could be promoted despite the missing writes.
  *
  * <p>The file is next to the AOF directory, and has one line: an offset, a space and the reason.
  *
@@ -25,9 +25,15 @@ final class ConditionFile implements ReplicaCondition.Memory, AutoCloseable {
 
   /** The condition that a file records; its name in lower case is the file's extension. */
   enum Kind {
-    /** Ends when the stream passes the offset. */
+    /**
+     * Replication is stuck at a command. Cleared when the replication offset passes the saved
+     * offset.
+     */
     STUCK("this replica was stuck before its restart"),
-    /** Ends only when the dataset is replaced. */
+    /**
+     * A replicated write failed, so the dataset differs from the master's. Cleared only when the
+     * dataset is replaced.
+     */
     DIFFERS("a write that failed before this replica's restart");
 
     private final String unreadableReason;

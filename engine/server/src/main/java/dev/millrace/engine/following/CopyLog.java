@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a master's RDB as the draft base of a new AOF, which then replaces the current AOF.
- * Without an AOF, an anonymous temporary file buffers the RDB. Partial data does not outlive the
- * connection.
+ * Stores the RDB of a full sync that cannot be resumed. The RDB is written as the base snapshot of
+ * a new AOF, which then replaces the current AOF. Without an AOF, an anonymous temporary file
+ * buffers the RDB. A partial RDB is deleted when the connection closes.
  *
  * <p>Owned by: the master link thread.
  */
@@ -30,10 +30,10 @@ final class CopyLog implements CopyStore {
   private @Nullable FileChannel scratch;
 
   /**
-   * Starts a draft base if there is an AOF.
+   * Creates the store. If there is an AOF, opens a temporary file for its next base snapshot.
    *
    * @param offset the replication offset of the dataset
-   * @param directory location of the temporary file
+   * @param directory where the RDB is buffered if there is no AOF
    */
   CopyLog(@Nullable SegmentedLog log, long offset, Supplier<Path> directory) throws IOException {
     this.log = log;

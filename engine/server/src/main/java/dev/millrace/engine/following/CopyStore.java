@@ -6,34 +6,48 @@ import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the RDB of a full sync is kept until it is loaded, and from where it becomes the base of
- * the next AOF.
+ * Stores the RDB of a full sync until it is loaded. The stored file then becomes the base snapshot
+ * of the next AOF.
  *
- * <p>Owned by: the link's thread.
+ * <p>Owned by: the master link thread.
  */
 interface CopyStore extends DatasetSwitch.NextLog, AutoCloseable {
-  /** Whether it holds the beginning already, so that the connection brings only the rest. */
+  /**
+   * Whether this transfer resumes an earlier one, so that the master sends only the rest of the
+   * RDB.
+   */
   boolean isResumed();
 
-  /** Whether the next connection can continue what it holds now. */
+  /** Whether a later connection could resume the transfer from the bytes stored so far. */
   boolean canBeResumed();
 
-  /** Takes the dataset while it is loaded as it comes; null if it is not kept. */
+  /**
+   * The channel that receives a copy of the RDB when it is loaded directly from the socket; null if
+   * no copy is kept.
+   */
   @Nullable WritableByteChannel draft();
 
-  /** Keeps all that the channel has, to be loaded later; returns the length of the whole RDB. */
+  /**
+   * Reads the channel to its end and stores the bytes for later loading. Returns the length of the
+   * whole RDB.
+   */
   long store(ReadableByteChannel rdb) throws IOException;
 
-  /** What {@link #store} has kept, from its beginning. */
+  /** Returns a channel that reads the RDB saved by {@link #store}, from the first byte. */
   ReadableByteChannel stored() throws IOException;
 
-  /** The RDB is corrupt or cannot be loaded, so no later connection may build on it. */
+  /** Marks the stored RDB as corrupt or unloadable, so that no later connection resumes it. */
   void reject();
 
-  /** The dataset is loaded: brings most of it to disk while the journal is still at work. */
+  /**
+   * Fsyncs the stored RDB after it has been loaded. This does most of the disk work early, while
+   * the old AOF is still being written.
+   */
   void force() throws IOException;
 
-  /** Deletes what neither became an AOF nor can be resumed. */
+  /**
+   * Deletes the stored RDB, unless it became an AOF's base snapshot or its transfer can be resumed.
+   */
   @Override
   void close() throws IOException;
 }

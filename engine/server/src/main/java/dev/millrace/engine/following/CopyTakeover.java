@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The executor's side of a {@link FullSync} or {@link Rollback}. It controls how clients are served
- * in the meantime, and atomically switches the dataset, replication stream and history to the
- * master's state or to an earlier state.
+ * while the new dataset loads. It then atomically switches the dataset, the replication stream and
+ * the replication history.
  *
  * <p>Owned by: executor thread, unless noted otherwise.
  */
@@ -45,9 +45,9 @@ final class CopyTakeover {
   private final LongSupplier clock;
 
   /**
-   * Creates the takeover.
+   * Creates the instance.
    *
-   * @param isLogInUse whether anything other than the journal is using the AOF
+   * @param isLogInUse whether anything other than the journal (the AOF writer) is using the AOF
    */
   CopyTakeover(
       CurrentLink link,
@@ -72,7 +72,7 @@ final class CopyTakeover {
     this.clock = clock;
   }
 
-  /** Whether the live dataset is an earlier state of the history with this replication ID. */
+  /** Whether the live dataset belongs to the replication history with the given ID. */
   boolean isOfHistory(ReplicationId id) {
     long here = replication.offset();
     return !condition.isDiverged()
@@ -102,7 +102,7 @@ final class CopyTakeover {
     return ours;
   }
 
-  /** Whether the journal is the only user of the AOF. */
+  /** Whether nothing but the journal (the AOF writer) is using the AOF. */
   boolean isLogFree() {
     return !isLogInUse.getAsBoolean();
   }
@@ -131,16 +131,16 @@ final class CopyTakeover {
     return true;
   }
 
-  /** Initializes Lua before libraries need it. Called on the master link thread. */
+  /** Initializes Lua ahead of loading function libraries. Called on the master link thread. */
   void loadLua() throws IOException {
     datasets.loadLua();
   }
 
   /**
-   * Called once the new dataset is complete. Quiesces the replication stream so that the AOF can be
+   * Called once the new dataset is loaded. Quiesces the replication stream so that the AOF can be
    * replaced.
    *
-   * @param known the AOF that holds the new dataset as a draft, or null
+   * @param known the AOF that is expected to still be current, or null if there was none
    * @return the reason why the switch is not possible, or null
    */
   @Nullable String beginSwitch(
@@ -174,8 +174,9 @@ final class CopyTakeover {
   }
 
   /**
-   * Marks the dataset as diverged, because the AOF is about to be replaced. Until {@link
-   * #switchTo}, a promotion therefore starts a new AOF, and a change of master forces a full sync.
+   * Marks the dataset as diverged, because the AOF is about to be replaced. {@link #switchTo}
+   * clears that state. While it is set, a promotion starts a new AOF, and a change of master forces
+   * a full sync.
    *
    * @return false if the link is no longer current
    */

@@ -49,8 +49,8 @@ public final class CurrentLink {
   }
 
   /**
-   * Updates the durable offset reported to the master. It is sent promptly if the master requested
-   * an ACK.
+   * Updates the fsynced offset that is reported to the master. The report is sent promptly if the
+   * master requested an ACK.
    */
   void acknowledgeDurable(KeptLog log) {
     MasterLink open = link;

@@ -45,14 +45,17 @@ final class DatasetExchange {
   }
 
   /**
-   * Initializes Lua before libraries need it. Runs on the master link thread so that the executor
-   * is not blocked.
+   * Initializes Lua ahead of loading function libraries. Runs on the master link thread so that the
+   * executor is not blocked.
    */
   void loadLua() throws IOException {
     scriptEngine.loadLua();
   }
 
-  /** Trial-loads the libraries; returns the first error, or null. */
+  /**
+   * Checks that the function libraries can be loaded, without installing them. Returns the first
+   * error, or null.
+   */
   @Nullable String refusal(List<byte[]> sources) {
     if (sources.isEmpty()) {
       return null;
@@ -65,7 +68,7 @@ final class DatasetExchange {
     }
   }
 
-  /** Cancels any snapshot of the current dataset, and flushes and publishes its pending effects. */
+  /** Cancels any running snapshot, and publishes all pending writes to the replication stream. */
   void settle() {
     snapshots.cancel();
     dispatcher.flushEffects();

@@ -32,12 +32,12 @@ final class DatasetSwitch {
   /**
    * The dataset to install.
    *
-   * @param content handed over to the executor by the swap
-   * @param libraries its function libraries
-   * @param offset its replication offset, at which the stream continues
+   * @param content the loaded keys, which the executor owns after the swap
+   * @param libraries the dataset's function libraries
+   * @param offset the dataset's replication offset, at which the stream continues
    * @param database the database selected at that offset
    * @param history the replication IDs after the switch
-   * @param incomplete whether it lacks the master's earlier keys (repl-sync-less)
+   * @param incomplete whether the dataset lacks the master's earlier keys (repl-sync-less)
    */
   record Next(
       IncomingDataset content,
@@ -52,12 +52,14 @@ final class DatasetSwitch {
     /** The AOF to be replaced, or null if there is none. */
     @Nullable SegmentedLog former();
 
-    /** Whether the replacement is still valid now that the old AOF's journal has stopped. */
+    /**
+     * Whether the old AOF can still be replaced. Checked after writes to the old AOF have stopped.
+     */
     default boolean isPossible(boolean isFormerComplete) {
       return true;
     }
 
-    /** Replaces the old AOF. Its journal must have stopped, and it must have no readers (L5). */
+    /** Replaces the old AOF, which must no longer have a writer or any readers (law L5). */
     void replaceFormer(ReplicationHistory history) throws IOException;
   }
 
@@ -68,10 +70,13 @@ final class DatasetSwitch {
     AWAIT_JOURNAL_END,
     /** From this step on, the dataset no longer matches the AOF. */
     LEAVE_FORMER,
-    /** Waits for the transfers to disconnected replicas, which stop at their next chunk. */
+    /**
+     * Waits for AOF transfers to this server's replicas to end. The replicas were disconnected, so
+     * each transfer stops at its next chunk.
+     */
     AWAIT_READERS,
     REPLACE_FILES,
-    /** Runs once all readers have drained the replication stream. */
+    /** Swaps the datasets, once all readers have drained the replication stream. */
     EXCHANGE_DATASETS,
     START_JOURNAL,
     DONE,
@@ -195,7 +200,7 @@ final class DatasetSwitch {
     }
 
     private Step leaveFormer() throws IOException, InterruptedException {
-      // An AOF may have been started before this change began.
+      // Recheck the AOF, because a different one may have been started before this switch began.
       if (disk.log() == log.former()
           && log.isPossible(change().isFormerComplete())
           && executor.call(() -> takeover.leaveFormer(link))) {

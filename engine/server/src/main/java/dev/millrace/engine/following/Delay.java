@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts and stops delayed apply ({@code repl-apply-delay}). While it is active, journals the
- * master's stream without applying it.
+ * Starts and stops delayed replication ({@code repl-apply-delay}). While a delay is active,
+ * commands from the master are written to the AOF on arrival and applied later.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,14 +36,15 @@ final class Delay implements AutoCloseable {
   private final BooleanSupplier isBaseAwaited;
 
   private @Nullable DelayedApply applying;
-  private @Nullable DelayedApply before; // may still pin the AOF
+  private @Nullable DelayedApply before; // closed, but may still be reading the AOF
 
   /**
-   * Starts without a delay.
+   * Creates the instance with no delay active.
    *
    * @param applier applies commands, either on arrival or when they are due
    * @param rereadFrom starts rereading our AOF at an offset
-   * @param isBaseAwaited whether a base is waiting for the dataset to reach a suitable offset
+   * @param isBaseAwaited whether a base snapshot is waiting for the dataset to reach a segment
+   *     boundary
    */
   Delay(
       Config config,
@@ -70,7 +71,10 @@ final class Delay implements AutoCloseable {
     return applying;
   }
 
-  /** Whether incoming commands are only journaled, not applied. */
+  /**
+   * Whether a delay is active, so that incoming commands are written to the AOF but not applied
+   * yet.
+   */
   boolean isOn() {
     return applying != null;
   }
@@ -91,21 +95,21 @@ final class Delay implements AutoCloseable {
     }
   }
 
-  /** The command that was due and could not be applied, if there is one. */
+  /** The unsupported command at which the delayed replica stopped applying, or null. */
   @Nullable UnsupportedCommandException unsupported() {
     return applying == null ? null : applying.unsupported();
   }
 
-  /** Whether a delay that has ended still pins the AOF. */
+  /** Whether the reader thread of an earlier, stopped delay still holds the AOF open. */
   boolean holdsLogYet() {
     return before != null && !before.isOver();
   }
 
   /**
-   * Starts delayed apply for a dataset that was loaded at an offset before the end of the stream.
+   * Starts the delay at startup, when only part of the AOF may have been applied.
    *
-   * @param known arrival times of the rest of the stream
-   * @param saved the limit from before the restart
+   * @param known arrival times of the unapplied commands
+   * @param saved the apply limit from before the restart
    */
   void beginAt(long offset, int database, ArrivalTimes known, ApplyLimit saved) {
     begin(-1, offset, database, known, saved);
@@ -177,7 +181,7 @@ final class Delay implements AutoCloseable {
   }
 
   /**
-   * Journals bytes received from the master.
+   * Appends bytes from the master to our replication stream without applying them.
    *
    * @throws IOException if they are not valid commands, which makes the link unusable
    */
@@ -187,7 +191,10 @@ final class Delay implements AutoCloseable {
     applying.arrived();
   }
 
-  /** Discards received bytes that were not appended, because the link restarts at our offset. */
+  /**
+   * Discards received bytes that are not in our replication stream yet. The master resends them
+   * after the reconnect.
+   */
   void restart() {
     intake.restart();
   }
@@ -197,7 +204,7 @@ final class Delay implements AutoCloseable {
     return applying != null && applying.run(nowMillis);
   }
 
-  /** Keeps a saved limit up to date, and deletes it once there is no delay. */
+  /** Keeps the {@link ApplyLimitFile} up to date, and deletes the file once no delay is active. */
   void updateSavedLimit() {
     limitFile.follow(
         applying == null || !limitFile.hasLimit() ? ApplyLimit.NONE : applying.limit());

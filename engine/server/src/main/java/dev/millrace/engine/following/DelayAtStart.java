@@ -17,7 +17,10 @@ public final class DelayAtStart {
     return config.replication.replApplyDelay.value() > 0 && config.persistence.appendonly.value();
   }
 
-  /** The error when a delay is configured without an AOF to apply from; otherwise null. */
+  /**
+   * Returns an error message if {@code repl-apply-delay} is set but the AOF is disabled; otherwise
+   * null.
+   */
   public static @Nullable String lackOfLog(Config config) {
     boolean wanted = config.replication.replApplyDelay.value() > 0;
     return wanted && !config.persistence.appendonly.value()
@@ -49,7 +52,7 @@ public final class DelayAtStart {
         .orElse(-1);
   }
 
-  /** The arrival times of the AOF's contents, as recorded in its ledger. */
+  /** Reads from the AOF's metadata when each part of the AOF was received. */
   static ArrivalTimes arrivals(SegmentedLog log, long now) throws IOException {
     return ArrivalTimes.of(log.notes().times(), log.writtenOffset(), now);
   }

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The apply side of a delayed replica ({@code repl-apply-delay}). Applies the commands that {@link
- * LogReread} reads from our own AOF once {@link ApplySchedule} makes them due.
+ * Applies commands on a delayed replica ({@code repl-apply-delay}). {@link LogReread} reads the
+ * commands back from our own AOF, and {@link ApplySchedule} decides when they are due. The offsets
+ * are ordered as follows:
  *
  * <pre>
  *   base ≤ applied ≤ due ≤ end of stream = offset acknowledged to the master
@@ -37,16 +38,17 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   private final LongSupplier clock;
   private final BooleanSupplier isBaseAwaited;
 
-  // Offset of the bytes passed to the applier. It may be ahead of the applied offset by a partial
-  // command or transaction.
+  // End offset of the bytes passed to the applier. It exceeds the applied offset while a command or
+  // transaction is incomplete.
   private long given;
   private @Nullable IOException failure;
 
   /**
-   * Continues from the applier's offset, which is a command or transaction boundary.
+   * Starts applying at the applier's offset, which is a command or transaction boundary.
    *
    * @param reread must start at the same offset
-   * @param isBaseAwaited whether a base is waiting for the dataset to reach a suitable offset
+   * @param isBaseAwaited whether a base snapshot is waiting for the dataset to reach a segment
+   *     boundary
    */
   DelayedApply(
       MasterStream applier,
@@ -78,7 +80,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(due); i++) {
       applyNext(due);
       if (isBaseAwaited.getAsBoolean() && isAtSegmentEnd()) {
-        // Yield here: a base can be written at this segment boundary, but not after the next chunk.
+        // Pause at this segment boundary, because the pending base snapshot can only start at one.
         return true;
       }
     }
@@ -111,12 +113,12 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     return applier.appliedOffset();
   }
 
-  /** The unsupported command that stopped the apply, or null. */
+  /** The unsupported command at which applying stopped, or null. */
   @Nullable UnsupportedCommandException unsupported() {
     return failure instanceof UnsupportedCommandException command ? command : null;
   }
 
-  /** Whether everything journaled is applied. */
+  /** Whether all received commands have been applied. */
   boolean isCaughtUp() {
     return applier.appliedOffset() == stream.offset();
   }
@@ -197,7 +199,10 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     return schedule.limit();
   }
 
-  /** Whether the AOF has been unpinned after {@link #close}. May be called from any thread. */
+  /**
+   * Whether the reader thread has released the AOF after {@link #close}. May be called from any
+   * thread.
+   */
   boolean isOver() {
     return reread.isOver();
   }

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports replicated commands that fail because of this replica's data. A replica that skipped its
- * full sync expects such failures, and only counts them.
+ * Reports replicated commands that fail because of this replica's data. With {@code
+ * repl-sync-less}, keys are missing by design, so failures are only counted.
  *
  * <p>Runs on: executor thread.
  *

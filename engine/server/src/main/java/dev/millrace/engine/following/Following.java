@@ -73,7 +73,8 @@ public final class Following implements AutoCloseable {
   private final PartialBaseKeeper partialBase;
 
   /**
-   * Starts in the master role. The serving dispatcher must already be set.
+   * Creates the subsystem in the master role. The dispatcher that serves clients must already be
+   * set.
    *
    * @param plugins the plugin commands, needed for replay during a rollback
    */
@@ -110,7 +111,8 @@ public final class Following implements AutoCloseable {
             config.persistence::directory,
             new BackgroundThread(core.environment(), executor::submit));
     if (config.persistence.appendonly.value()) {
-      // Without an AOF, several servers may share the directory.
+      // Persist these states only with an AOF. Without one, several servers may share the
+      // directory.
       core.condition().rememberIn(stuckFile, differsFile);
     }
 
@@ -171,7 +173,10 @@ public final class Following implements AutoCloseable {
     obstacles = new ObstacleReport(link, role);
   }
 
-  /** Wires the two ways in which a link replaces the dataset: a full sync and a rollback. */
+  /**
+   * Creates the master link's callbacks, including the two ways to replace the dataset: full sync
+   * and rollback.
+   */
   private LinkFollower newFollower(
       LostMaster lostMaster, PluginCommands plugins, Listeners listeners) {
     Config config = core.config();
@@ -278,7 +283,7 @@ public final class Following implements AutoCloseable {
     }
   }
 
-  /** The commands of both roles. */
+  /** The replication commands, for both masters and replicas. */
   public CommandGroup commands() {
     return masterSide.commands(role, failover, delay::applying);
   }
@@ -316,8 +321,8 @@ public final class Following implements AutoCloseable {
   }
 
   /**
-   * The periodic job that tracks this replica's data age, and reports to the master if the replica
-   * could not take over.
+   * Returns a periodic job that tracks this replica's data age. The job also tells the master
+   * whether this replica could accept writes after a failover.
    */
   public Periodic ownWatch() {
     return nowMillis -> {
@@ -326,7 +331,10 @@ public final class Following implements AutoCloseable {
     };
   }
 
-  /** Reports the durable offset to the master, and advances a FAILOVER. */
+  /**
+   * Runs after each executor loop iteration. Reports the fsynced offset to the master, advances a
+   * FAILOVER, and updates the replica's state files.
+   */
   public void endOfRound() {
     link.acknowledgeDurable(storage.keptLog());
     failover.endOfRound();
@@ -334,14 +342,14 @@ public final class Following implements AutoCloseable {
     stuckFile.writeIfDue();
     differsFile.writeIfDue();
     partialBase.review(role.master().isSet());
-    // Keep the saved limit until a promotion has written its base, because a restart would still
-    // load the old AOF.
+    // After a promotion, keep the saved apply limit until the new base snapshot is written. A
+    // restart before then would still load the old AOF.
     if (!storage.baseRequests().has(BaseRequests.Cause.PROMOTION)) {
       delay.updateSavedLimit();
     }
   }
 
-  /** Checks the directives of a delayed replica whenever they change. */
+  /** Registers validators for changes to {@code repl-apply-delay} and {@code repl-apply-until}. */
   public void watchDirectives() {
     new DelayDirectives(core.config(), delay).watch();
   }

@@ -21,24 +21,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Protects the dataset from a full sync by a master that shares no replication ID with it (decision
- * 0053). Addresses are reused, so this may be the last copy of the data: it is kept for a
- * Sentinel's failover, or else saved to a file first.
+ * Protects the dataset before a full sync from an unrelated master, one that shares no replication
+ * ID with this server (decision 0053). Another server may have taken over the master's address, so
+ * this replica may hold the last copy of the data. The full sync is refused while a Sentinel
+ * failover is expected. Otherwise the dataset is saved to a file first.
  *
- * <p>Runs on: the link's thread, which calls the executor for all state.
+ * <p>Runs on: the master link thread, which accesses server state through the executor.
  */
 final class FormerDataset {
   private static final Logger LOG = LoggerFactory.getLogger(FormerDataset.class);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** An attempt on a volume that is too small fills it, so the pause is this many times as long. */
+  /**
+   * The retry delay after a failed save, as a multiple of the time that the save took. It is large
+   * because each attempt may fill the disk.
+   */
   private static final int PAUSE_FACTOR = 30;
 
   private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   private record Failure(String cause, long retryNanos) {}
 
-  /** A state of the dataset. */
+  /** Identifies a version of the dataset by its replication ID and offset. */
   private record Version(ReplicationId id, long offset) {}
 
   private final Config config;
@@ -49,7 +53,7 @@ final class FormerDataset {
   private final LostMaster lostMaster;
   private final ExecutorCalls executor;
 
-  // So that a full sync that has to begin again does not save the same dataset again.
+  // The version saved last, so that a retried full sync does not save the same dataset twice.
   private @Nullable Version saved;
   private volatile @Nullable Failure lastFailure;
 
@@ -69,15 +73,16 @@ final class FormerDataset {
   }
 
   /**
-   * Whether a full sync under {@code id} would discard keys of a history that the master is not
-   * known to share.
+   * Whether a full sync would replace a non-empty dataset with that of a seemingly unrelated
+   * master.
    *
-   * @param master the IDs that the master has reported, if any
+   * @param id the master's current replication ID
+   * @param master the replication IDs that the master has reported, if any
    */
   boolean isAtRiskFrom(ReplicationId id, @Nullable MasterHistory master)
       throws InterruptedException {
     return executor.call(() -> {
-      // A cluster and the voters verify a master by its node ID.
+      // Cluster mode and consensus need no protection, because they verify the master's node ID.
       if (keyspace.size() == 0 || config.cluster.enabled.value() || config.consensus.isOn()) {
         return false;
       }
@@ -88,7 +93,10 @@ final class FormerDataset {
     });
   }
 
-  /** Fails while a Sentinel is expected to replace the unrelated master. */
+  /**
+   * Throws to postpone the full sync while a Sentinel is expected to fail over from the unrelated
+   * master.
+   */
   void awaitFailover(MasterLink link) throws IOException, InterruptedException {
     String refusal = executor.call(() -> lostMaster.refusalOfUnrelated(link));
     if (refusal != null) {
@@ -97,9 +105,11 @@ final class FormerDataset {
   }
 
   /**
-   * Returns once a file has the dataset, or none is wanted.
+   * Saves the dataset to a file and waits for the result. Does nothing if it is already saved or
+   * saving is disabled.
    *
-   * @throws IOException with the reason and the remedy if it cannot be saved
+   * @throws IOException with the reason and the remedy, if the save fails and persistence is
+   *     enabled
    */
   void save(MasterLink link) throws IOException, InterruptedException {
     Optional<String> failure = executor.call(this::needsFile) ? attempt(link) : Optional.empty();
@@ -115,7 +125,7 @@ final class FormerDataset {
     LOG.warn("Cannot save the dataset that an unrelated master replaces: {}", failure.get());
   }
 
-  /** Returns what failed. */
+  /** Tries to save the dataset. Returns the reason for a failure, or empty on success. */
   private Optional<String> attempt(MasterLink link) throws IOException, InterruptedException {
     if (executor.call(() -> position.offset() < stream.offset())) {
       return Optional.of(

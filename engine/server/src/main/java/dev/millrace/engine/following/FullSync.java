@@ -33,18 +33,18 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>Alongside the old dataset ({@code repl-diskless-load}): the RDB is loaded as it arrives,
- *       and also written to the draft of the next AOF base. The old dataset is kept, and is served
- *       if it has keys.
- *   <li>In place of the old dataset: the RDB is received into the draft base or a file while the
- *       old dataset is served. Then the old dataset is flushed and the file is loaded, while
- *       clients get {@code -LOADING}. A small RDB is loaded without flushing first.
+ *       and also written to disk as the next AOF's base snapshot. The old dataset is kept, and is
+ *       served if it has keys.
+ *   <li>In place of the old dataset: the RDB is first stored on disk while the old dataset is
+ *       served. Then the old dataset is flushed and the file is loaded, while clients get {@code
+ *       -LOADING}. A small RDB is loaded without flushing first.
  * </ul>
  *
- * <p>Then {@code LogKeeper} replaces the AOF with one that starts from the new base. During that
- * change, the executor atomically swaps the datasets and restarts the replication stream at the
- * master's offset.
+ * <p>Then {@code LogKeeper} replaces the AOF with one that starts from the new base snapshot.
+ * During that change, the executor atomically swaps the datasets and restarts the replication
+ * stream at the master's offset.
  *
- * <p>A resumed transfer is always written to its file, which is loaded only once it is complete and
+ * <p>A resumed transfer is always stored on disk first, and loaded only once it is complete and
  * verified. A link that keeps breaking therefore causes no repeated loading.
  *
  * <p>A dataset that fails to load is discarded entirely. No part of it is ever visible, in memory
@@ -113,7 +113,7 @@ final class FullSync implements MasterLink.Copy {
         load(new Kept(rdb, log.draft()), offer.bytes());
       } else {
         if (!isLittle && log.isResumed() && !hasDataset() && terms.beside(offer.bytes(), room)) {
-          // Clients get LOADING during the transfer, as in the first attempt.
+          // Reply with LOADING during the resumed transfer, just as during the original one.
           beginBeside();
         }
         loadStored(log.store(rdb));
@@ -163,7 +163,8 @@ final class FullSync implements MasterLink.Copy {
   }
 
   /**
-   * A replica that has never synced must not serve its empty dataset as if it were the master's.
+   * Whether there is an old dataset to serve during the sync. The empty dataset of a replica that
+   * has never synced does not count.
    */
   private boolean hasDataset() {
     return terms.keys() > 0 || terms.sameHistory();
@@ -285,7 +286,7 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
-  /** Reports the progress, and ends the load if the link is closed or memory runs short. */
+  /** Reports load progress, and aborts the load if the master link is closed or memory runs low. */
   private final class Watch implements RdbReadAhead.Progress {
     private final ReadableByteChannel from;
     private final IncomingDataset into;
@@ -299,7 +300,8 @@ final class FullSync implements MasterLink.Copy {
     @Override
     public void taken(long bytes) throws IOException {
       if (!from.isOpen() || link.isClosed()) {
-        // Fail as the socket would, without first loading the read-ahead data.
+        // Throw the socket's exception right away, instead of first loading the data that was read
+        // ahead.
         throw new SocketException("Socket closed");
       }
       takeover.progressed(bytes, into.memory.usedBytes());

@@ -59,8 +59,8 @@ final class FullSyncStarter {
   }
 
   /**
-   * Starts a resumable full sync of an announced base, at the position from which the master sends
-   * it.
+   * Starts a resumable full sync. {@code start} identifies the master's base snapshot and the
+   * position from which it is sent.
    */
   MasterLink.Copy begin(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException {
@@ -83,7 +83,10 @@ final class FullSyncStarter {
     return partialBase.heldPart();
   }
 
-  /** Signals that this link's master will not send the rest of the partial base. */
+  /**
+   * Deletes any partially received base snapshot, because this link's master will not send the
+   * rest.
+   */
   void notNeededBy(MasterLink link) throws InterruptedException {
     partialBase.notNeededBy(link);
   }

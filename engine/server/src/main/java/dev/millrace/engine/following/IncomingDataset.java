@@ -11,8 +11,8 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.value.ValueTypes;
 
 /**
- * A second dataset with its own allocator. Another thread fills it, and it is then either swapped
- * in atomically ({@link Keyspace#exchange}) or discarded, so it is never visible half loaded.
+ * A second dataset with its own allocator, loaded off the executor thread. It is either swapped in
+ * atomically ({@link Keyspace#exchange}) or discarded, so clients never see it half loaded.
  *
  * <p>Owned by: the master link thread, and by the executor during the swap.
  */
@@ -23,8 +23,9 @@ final class IncomingDataset implements AutoCloseable {
   private final ValueTypes types;
 
   /**
-   * Creates an empty dataset whose entries track access by the live dataset's eviction {@code
-   * policy}.
+   * Creates an empty dataset.
+   *
+   * @param policy the live dataset's eviction policy, which determines how key accesses are tracked
    */
   IncomingDataset(Environment environment, Config config, EvictionPolicy policy) {
     memory = new SlabAllocator(environment);

@@ -30,7 +30,7 @@ final class LineFile implements AutoCloseable {
   private byte @Nullable [] content;
 
   /**
-   * Does no I/O.
+   * Creates the instance without doing any file I/O.
    *
    * @param subject describes the stored state, for the error logged if a write fails
    */

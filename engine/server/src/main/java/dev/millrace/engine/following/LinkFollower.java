@@ -88,8 +88,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   public MasterLink.@Nullable Position meet(
       MasterLink from, MasterLink.Position here, MasterHistory master) throws InterruptedException {
     MasterLink.Position wanted = rejoin.meet(from, here, master);
-    // Re-read the position if it is unchanged, because a failed rollback may have flushed the
-    // dataset.
+    // Even if Rejoin chose the current position, read it again: a failed rollback may have flushed
+    // the dataset.
     return here.equals(wanted) ? position(from) : wanted;
   }
 

@@ -40,7 +40,10 @@ final class LinkMaker {
     return new MasterLink(master, follower, settings, counters);
   }
 
-  /** Creates a link to one of our replicas that requests it to become the master (FAILOVER). */
+  /**
+   * Creates a link for FAILOVER. The link connects to one of our replicas and asks that replica to
+   * become the master.
+   */
   MasterLink toSuccessor(ReplicaOf replica, Consumer<Boolean> answered) {
     follower.onFailoverAnswer(answered);
     MasterLink link = to(replica);

@@ -17,10 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rereads our own AOF on a background thread, trailing the journal, up to an adjustable offset.
+ * Reads commands back from our own AOF for a delayed replica. A background thread reads up to an
+ * adjustable offset.
  *
- * <p>The thread pins the range that it reads (L3). L7: at most {@value ChunkPool#CHUNKS_MAX} chunks
- * are buffered.
+ * <p>The thread pins the range that it reads, so retention cannot delete it (law L3). At most
+ * {@value ChunkPool#CHUNKS_MAX} chunks are buffered (law L7).
  *
  * <p>Owned by: executor thread; {@link #read} runs on the {@code delayed-read} thread.
  */
@@ -40,7 +41,7 @@ final class LogReread implements AutoCloseable {
   private volatile boolean closed;
   private volatile boolean over;
 
-  /** Nothing is read until {@link #start}. */
+  /** Creates the reader. Nothing is read until {@link #start}. */
   LogReread(DiskLog log, RequestRing requests) {
     this.environment = log.environment();
     this.log = log;
@@ -133,7 +134,7 @@ final class LogReread implements AutoCloseable {
     return chunks.peek();
   }
 
-  /** Consumes {@code bytes} bytes of {@link #next}. */
+  /** Marks the given number of bytes as consumed in the chunk returned by {@link #next}. */
   void took(int bytes) {
     ByteBuffer chunk = chunks.element();
     chunk.position(chunk.position() + bytes);
@@ -150,7 +151,10 @@ final class LogReread implements AutoCloseable {
     return held != null && held.segments().stream().anyMatch(one -> one.range().start() == offset);
   }
 
-  /** Whether the AOF has been unpinned after {@link #close}. May be called from any thread. */
+  /**
+   * Whether the reader thread has released the AOF after {@link #close}. May be called from any
+   * thread.
+   */
   boolean isOver() {
     return over;
   }

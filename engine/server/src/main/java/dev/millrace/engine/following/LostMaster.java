@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LostMaster {
   /**
-   * The master is considered to have lost its data if the replica has more than this many times as
-   * many keys.
+   * If the ratio of the replica's key count to the master's exceeds this, the master is assumed to
+   * have lost its data.
    */
   private static final int KEY_LOSS_RATIO = 2;
 
@@ -36,8 +36,8 @@ final class LostMaster {
   }
 
   /**
-   * Registers a Sentinel that, while connected, will replace an emptied master within {@code
-   * millis}.
+   * Registers a Sentinel that promises to fail over within {@code millis} if the master restarts
+   * empty. The promise holds while the Sentinel is connected.
    */
   void watchedBy(Client client, long millis) {
     sentinel = client.id();
@@ -63,7 +63,10 @@ final class LostMaster {
         : null;
   }
 
-  /** Like {@link #refusal}, for a master with an unrelated history, regardless of its key count. */
+  /**
+   * Returns the reason for refusing a full sync from a master that shares no replication ID with
+   * us, or null. Unlike {@link #refusal}, it ignores key counts.
+   */
   @Nullable String refusalOfUnrelated(MasterLink from) {
     return awaitsFailover(from)
         ? "the master restarted without its data, or another server has its address (no replication ID is shared); waiting for a Sentinel to fail over"

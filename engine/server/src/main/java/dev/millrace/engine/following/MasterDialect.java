@@ -12,38 +12,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the JSON dialect of a stock master. A base names the dialect of the stream after it, so a
- * change of dialect needs a full sync. The bases of a Millrace master name it already.
+ * Detects the JSON dialect of a Redis or Valkey master, that is, which JSON module it runs. The
+ * dialect is recorded in the base snapshot and applies to all commands after it, so changing it
+ * requires a full sync. A Millrace master needs no detection, because its snapshots already record
+ * the dialect.
  *
- * <p>Runs on: the link's thread.
+ * <p>Runs on: the master link thread.
  */
 public final class MasterDialect {
 
   private static final Logger LOG = LoggerFactory.getLogger(MasterDialect.class);
   private static final long REDISJSON_8 = 80000;
 
-  /** The first prerelease of 8.6. */
+  /** The module version number of the first RedisJSON 8.6 prerelease. */
   private static final long REDISJSON_8_6 = 80580;
 
   private final Supplier<JsonDialect> configured;
   private final Supplier<JsonDialect> ofDataset;
 
-  /** {@code configured} applies if the master names no JSON module. */
+  /**
+   * Creates the detector.
+   *
+   * @param configured the dialect to assume if the master reports no JSON module
+   */
   MasterDialect(Supplier<JsonDialect> configured, Supplier<JsonDialect> ofDataset) {
     this.configured = configured;
     this.ofDataset = ofDataset;
   }
 
-  /** The dialect in which to apply the stream of a server that gave this reply to HELLO. */
+  /** Determines from a master's HELLO reply which JSON dialect its replication stream uses. */
   public static JsonDialect ofStream(Reply hello, JsonDialect configured) {
     JsonDialect dialect = named(hello, configured);
-    // Valkey may load either module later, and Redis only RedisJSON.
+    // The master may load a JSON module later. On Redis that can only be RedisJSON; on Valkey it
+    // could also be valkey-json.
     return dialect == JsonDialect.UNKNOWN && isText(field(hello, "server"), "redis")
         ? JsonDialect.MILLRACE
         : dialect;
   }
 
-  /** Returns what the base of a full sync is to name, and makes the link ask for one if needed. */
+  /**
+   * Returns the JSON dialect to record in the RDB of a full sync. Forces a full sync if the
+   * master's known dialect differs from the dataset's.
+   */
   JsonDialect beforePsync(MasterLink link, MasterConnection open) throws IOException {
     Reply hello = open.askForHello();
     JsonDialect dialect = named(hello, configured.get());
@@ -56,7 +66,10 @@ public final class MasterDialect {
     return ofStream(hello, configured.get());
   }
 
-  /** Whether this master has a known dialect, which the dataset's must be compared with. */
+  /**
+   * Whether the master's JSON dialect is known, and must therefore be checked against the dataset's
+   * dialect.
+   */
   boolean isForeign(MasterConnection open) throws IOException {
     return named(open.askForHello(), configured.get()) != JsonDialect.UNKNOWN;
   }

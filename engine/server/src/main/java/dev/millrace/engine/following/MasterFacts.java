@@ -125,8 +125,8 @@ final class MasterFacts {
   }
 
   /**
-   * The data age, reported as link downtime because every Sentinel checks that field regardless of
-   * {@code master_link_status}. Returns -1 if the age should not be reported.
+   * Returns the data age in seconds, or -1 if it should not be reported. INFO reports it as {@code
+   * master_link_down_since_seconds}, because Sentinels check that field even when the link is up.
    */
   private long staleSeconds(MasterLink link) {
     long millis = condition.age().stalenessMillis();
@@ -134,8 +134,8 @@ final class MasterFacts {
     if (millis == DataAge.UNKNOWN || (isCurrent && downSeconds(link) < 0)) {
       return -1;
     }
-    // Subtract one probe period, the age of a caught-up replica. Cap an unbounded age at the
-    // current Unix time.
+    // Subtract one sampling period, because even a caught-up replica's data can appear that old.
+    // Cap an unbounded age at the current Unix time.
     return Math.clamp(millis - PositionProbe.PERIOD_MILLIS, 0, clockMillis.getAsLong()) / 1000;
   }
 }

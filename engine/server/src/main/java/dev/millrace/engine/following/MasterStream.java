@@ -16,9 +16,9 @@ import java.io.IOException;
 import java.util.function.LongSupplier;
 
 /**
- * Applies the master's replication stream and appends it byte for byte to our own (L1). A command
- * is appended after it has run, and a transaction after its EXEC. Our offset therefore always
- * describes a consistent dataset, and a broken link can resume from it.
+ * Applies the master's replication stream and appends it byte for byte to our own (law L1). A
+ * command is appended after it has run, and a transaction after its EXEC. Our offset therefore
+ * always describes a consistent dataset, and a broken link can resume from it.
  *
  * <p>Owned by: executor thread.
  */
@@ -75,8 +75,8 @@ final class MasterStream implements AutoCloseable {
   }
 
   /**
-   * Discards unapplied input because the link restarts at our offset. New input is appended to our
-   * stream.
+   * Prepares for a new connection to the master. Discards unapplied input, which the master will
+   * resend. New input is appended to our replication stream.
    */
   void restart() {
     rereading = false;
@@ -84,8 +84,8 @@ final class MasterStream implements AutoCloseable {
   }
 
   /**
-   * Switches to input from our own stream at {@code offset}, which is applied but not appended
-   * again.
+   * Switches to applying commands read back from our own AOF, starting at {@code offset}. These
+   * commands are not appended again.
    *
    * @param database the database selected at that offset
    */

@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queues the data received from the master until it is applied in order, or journaled if there is a
- * delay. After malformed input, the rest of that connection's data is discarded.
+ * Queues data received from the master until it is applied in order. A delayed replica writes the
+ * data to its AOF instead of applying it. After malformed input, the rest of that connection's data
+ * is discarded.
  *
- * <p>L7: the queue is bounded by the number of chunks that a {@link MasterLink} can have
- * outstanding.
+ * <p>The queue is bounded (law L7), because a {@link MasterLink} limits its outstanding chunks.
  *
  * <p>Owned by: executor thread.
  */
@@ -67,7 +67,10 @@ final class MasterStreamQueue implements Slice {
     return received.stream().mapToLong(Chunk::length).sum();
   }
 
-  /** Applies some queued chunks, subject to backpressure from the journal and any snapshot (L7). */
+  /**
+   * Applies some queued chunks, unless AOF writes or a running snapshot are falling behind (law
+   * L7).
+   */
   @Override
   public boolean run(long nowMillis) {
     if (clients.pauses().isPaused(nowMillis)) {
@@ -86,7 +89,7 @@ final class MasterStreamQueue implements Slice {
     return more || canContinue();
   }
 
-  /** Never idles, because the replica lags until it has applied the queued data. */
+  /** Returns false: pausing between batches of queued data would increase replication lag. */
   @Override
   public boolean mayRest() {
     return false;
@@ -97,8 +100,8 @@ final class MasterStreamQueue implements Slice {
   }
 
   /**
-   * Forces a reconnect if the delay setting has changed, because it takes effect when a link
-   * starts.
+   * Forces a reconnect if {@code repl-apply-delay} was turned on or off. That change takes effect
+   * only when the master link connects.
    */
   private void renewLinkForDelay() {
     MasterLink open = link.get();

@@ -12,16 +12,16 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica finds out about a master before PSYNC: where its stream ends, for the age of the
- * data, its JSON dialect, and whether its dataset is related to ours.
+ * Queries a master before PSYNC. The replica learns the master's replication offset (to compute the
+ * data age), its JSON dialect, and whether it shares a replication ID with us.
  *
- * <p>Runs on: the link's thread, and that of the next link.
+ * <p>Runs on: the master link thread; the threads of an old and a new link may overlap.
  */
 final class MasterVetting {
   /**
-   * The findings of one handshake.
+   * What one handshake revealed about the master.
    *
-   * @param history asked only if the master's present ID is not one of ours
+   * @param history the master's replication IDs; queried only if its current ID is not one of ours
    */
   private record Findings(
       MasterLink link,
@@ -46,8 +46,8 @@ final class MasterVetting {
   }
 
   /**
-   * Asks the master. A dataset that it would replace is saved now, so that no snapshot of the
-   * master waits for that.
+   * Queries the master. If it is unrelated, our dataset is saved now, so that the save does not
+   * hold up the master's snapshot later.
    *
    * @throws IOException with the reason if PSYNC must not be sent yet
    */
@@ -57,7 +57,8 @@ final class MasterVetting {
     DataAge.Sample sample = query.ask(ownOffset);
     JsonDialect ofBase =
         query.isAnsweredByMillrace() ? JsonDialect.MILLRACE : dialect.beforePsync(link, open);
-    // A server that is loading does not report its final IDs, and will refuse PSYNC.
+    // Skip a master that is still loading: its replication IDs are not final, and it will refuse
+    // PSYNC.
     boolean mayBeUnrelated =
         sample != null
             && former.isAtRiskFrom(sample.position().id(), null)
@@ -68,7 +69,8 @@ final class MasterVetting {
       latest = findings;
     }
     if (history != null && former.isAtRiskFrom(history.history().id(), history)) {
-      // Where a stock server is involved, loading an AOF loses the IDs too.
+      // Await a failover only if the previous and current master are both Millrace. Redis and
+      // Valkey lose their replication IDs even when they restart from an AOF.
       Findings before = accepted;
       if (findings.isMillrace && before != null && before.isMillrace) {
         former.awaitFailover(link);
@@ -78,9 +80,10 @@ final class MasterVetting {
   }
 
   /**
-   * The master begins a full sync under {@code id}.
+   * Called when the master starts a full sync with replication ID {@code id}. Saves our dataset
+   * first if the master is unrelated.
    *
-   * @throws IOException with the reason if that must not replace the dataset yet
+   * @throws IOException with the reason if the dataset must not be replaced yet
    */
   void beforeFullSync(MasterLink link, ReplicationId id) throws IOException, InterruptedException {
     Findings findings = latest;
@@ -91,7 +94,7 @@ final class MasterVetting {
     accepted(link);
   }
 
-  /** The dialect to mark this link's RDB with. */
+  /** The JSON dialect to record in the RDB received over this link. */
   JsonDialect dialectOf(MasterLink link) {
     Findings findings = latest;
     return findings != null && findings.link == link ? findings.dialect : JsonDialect.MILLRACE;
@@ -101,7 +104,10 @@ final class MasterVetting {
     return dialect.isForeign(open);
   }
 
-  /** The master has accepted PSYNC, which shows that its sample was that of a loaded server. */
+  /**
+   * Called when the master accepts PSYNC. That proves the master had finished loading, so the
+   * offset sampled in the handshake can be used.
+   */
   void accepted(MasterLink link) {
     Findings findings = latest;
     if (findings != null && findings.link == link) {

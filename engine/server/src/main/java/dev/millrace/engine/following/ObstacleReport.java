@@ -6,8 +6,8 @@ import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.replication.Role;
 
 /**
- * Tells the master and the Sentinels when this replica could not accept writes, so that no planned
- * failover chooses it.
+ * Tells the master and the Sentinels if this replica would be unable to accept writes as a master.
+ * Planned failovers then skip this replica.
  *
  * <p>Owned by: executor thread.
  */

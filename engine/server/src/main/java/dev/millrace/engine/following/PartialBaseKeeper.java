@@ -18,32 +18,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns this replica's one {@link PartialBase} (L7) between the connections that fill it, and
- * decides when it is deleted: when the master sends anything else, when the server is promoted,
- * when its AOF is replaced, and when the disk is full. Another master's address is no reason,
- * because only the identity tells whether that master holds the base.
+ * Keeps a partially received base snapshot ({@link PartialBase}) between connections, so that a
+ * full sync can resume. At most one is kept (law L7). It is deleted when the master does not resume
+ * it, the server is promoted, the AOF is replaced, or the disk is full. It survives a change of
+ * master address, because the new master may hold the same snapshot.
  *
- * <p>Threads: any link's thread, and a background thread for deletions that the executor wants.
- * They take turns, because a replaced link may still be writing when the next one connects.
+ * <p>Threads: any master link thread, and a background thread that deletes on the executor's
+ * behalf. A semaphore serializes them, because an old link may still be writing when the new one
+ * connects.
  */
 final class PartialBaseKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PartialBaseKeeper.class);
 
-  /** The file, and the AOF in whose directory it is; without an AOF the file has no name. */
+  /**
+   * The partial snapshot file and the AOF whose directory contains it. Without an AOF, the file is
+   * anonymous.
+   */
   private record Kept(PartialBase partial, @Nullable SegmentedLog log) {}
 
   private final DiskLog disk;
   private final Supplier<Path> directory;
   private final BackgroundThread thread;
   private final Semaphore turn = new Semaphore(1);
-  // Written by whichever thread has the turn.
+  // Written only while holding the "turn" semaphore.
   private volatile @Nullable Kept kept;
   private @Nullable IOException lastWriteFailure;
 
   /**
-   * Holds nothing yet.
+   * Creates a keeper with no partial snapshot.
    *
-   * @param directory for a nameless file
+   * @param directory where an anonymous file is created if there is no AOF
    */
   PartialBaseKeeper(DiskLog disk, Supplier<Path> directory, BackgroundThread thread) {
     this.disk = disk;
@@ -51,7 +55,10 @@ final class PartialBaseKeeper implements AutoCloseable {
     this.thread = thread;
   }
 
-  /** Restores what the last process left. Does I/O; before the first link starts. */
+  /**
+   * Looks for a partial snapshot left from before the restart. Does file I/O. Call before the first
+   * master link starts.
+   */
   void restore() {
     SegmentedLog log = disk.log();
     try {
@@ -62,7 +69,10 @@ final class PartialBaseKeeper implements AutoCloseable {
     }
   }
 
-  /** What can be offered to a master; null for nothing. */
+  /**
+   * Describes the partial snapshot that a master can be asked to resume, or returns null if there
+   * is none.
+   */
   @Nullable BasePart heldPart() throws InterruptedException {
     turn.acquire();
     try {
@@ -81,9 +91,10 @@ final class PartialBaseKeeper implements AutoCloseable {
   }
 
   /**
-   * Lends the file for a transfer that the master has announced, until the result is closed.
+   * Gives a transfer exclusive use of the partial snapshot file, until the returned store is
+   * closed.
    *
-   * @return null if there is no place for a file, so that this transfer will not be resumable
+   * @return null if no file can be created; the transfer is then not resumable
    */
   @Nullable CopyStore lend(MasterLink link, BasePart start, @Nullable SegmentedLog log)
       throws IOException, InterruptedException {
@@ -126,9 +137,13 @@ final class PartialBaseKeeper implements AutoCloseable {
     return partial;
   }
 
-  /** A replica without an AOF must be able to sync without a usable disk. */
+  /**
+   * Creates an anonymous file for the snapshot. Returns null on failure, because a replica without
+   * an AOF must be able to sync without a usable disk.
+   */
   private @Nullable PartialBase nameless(BaseIdentity base) {
-    // Free space does not show a quota, so the attempt after a failed write does without a file.
+    // After a failed write, skip the file for one attempt. The cause may be a disk quota, which the
+    // free-space check cannot detect.
     IOException failure = lastWriteFailure;
     lastWriteFailure = null;
     if (failure == null) {
@@ -151,11 +166,11 @@ final class PartialBaseKeeper implements AutoCloseable {
     turn.release();
   }
 
-  /** The master of this link has answered with something other than the held base. */
+  /** Deletes the partial snapshot, because this link's master chose not to resume it. */
   void notNeededBy(MasterLink link) throws InterruptedException {
     turn.acquire();
     try {
-      // The file may belong to the link that has replaced a closed one.
+      // A closed link must not delete the file, which may now belong to a newer link.
       if (!link.isClosed()) {
         discard();
       }
@@ -165,8 +180,8 @@ final class PartialBaseKeeper implements AutoCloseable {
   }
 
   /**
-   * Deletes the file in the background if it is useless or the disk is full. Executor thread; never
-   * waits.
+   * Deletes the partial snapshot in the background if it is no longer usable or the disk is full.
+   * Runs on the executor thread and never blocks.
    */
   void review(boolean isReplica) {
     Kept held = kept;
@@ -194,7 +209,10 @@ final class PartialBaseKeeper implements AutoCloseable {
     }
   }
 
-  /** Leaves the file for the next start. */
+  /**
+   * Closes the partial snapshot without deleting it, so that the full sync can resume after a
+   * restart.
+   */
   @Override
   public void close() {
     thread.close();

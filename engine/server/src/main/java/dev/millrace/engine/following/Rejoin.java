@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares our replication history with a new master's, to make a partial resync possible. A former
- * master, or a replica that was ahead of its promoted sibling, rolls back to the divergence point.
- * If that is not possible, a full sync follows.
+ * Compares our replication history with a new master's, to make a partial resync possible. After a
+ * failover, this server may have writes that the new master lacks. It then rolls back to the
+ * divergence point, or falls back to a full sync.
  *
  * <p>Owned by: the master link thread.
  */
@@ -90,7 +90,8 @@ final class Rejoin {
   /** Handles a master that has the same history but a lower offset, so nothing has diverged. */
   private static @Nullable Position behind(Position here, MasterHistory past) {
     if (!past.isReplica()) {
-      // The master lost its tail without changing its ID, so its later writes may differ from ours.
+      // The master lost its latest writes but kept its replication ID, so its new writes may
+      // conflict with ours.
       return here;
     }
     LOG.info(
@@ -101,8 +102,8 @@ final class Rejoin {
   }
 
   /**
-   * The history of the master with this ID, as far as the master has reported it. May be called
-   * from any thread.
+   * Returns the replication history that the master with this ID reported, or else a history with
+   * only that ID. May be called from any thread.
    */
   ReplicationHistory historyOf(ReplicationId id) {
     MasterHistory told = master;

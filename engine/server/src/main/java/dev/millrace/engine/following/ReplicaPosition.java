@@ -3,7 +3,8 @@ package dev.millrace.engine.following;
 import dev.millrace.engine.core.ReplicaCondition;
 
 /**
- * Begins and ends the delay of a replica ({@code repl-apply-delay}) as its condition allows.
+ * Starts and stops a replica's {@code repl-apply-delay}, taking into account whether the dataset
+ * has diverged ({@link ReplicaCondition}).
  *
  * <p>Owned by: executor thread.
  */
@@ -39,7 +40,10 @@ final class ReplicaPosition {
     delay.requireEndReached();
   }
 
-  /** Stops the delay at the dataset's current offset. Unapplied commands are never applied. */
+  /**
+   * Stops the delay at the dataset's current offset. Commands that are still waiting will never be
+   * applied.
+   */
   void endDelay() {
     if (!delay.isCaughtUp()) {
       condition.diverged();

@@ -68,8 +68,8 @@ final class ReplicaRole implements Role {
   }
 
   /**
-   * Called when startup finds an AOF. The AOF does not record a skipped full sync, so that is
-   * inferred from the configuration.
+   * Called when startup finds an AOF. The AOF does not record whether the full sync was skipped, so
+   * that is inferred from {@code repl-sync-less}.
    */
   void recovered() {
     boolean skipsSync = settings.replSyncLess.value() && !master().equals(ReplicaOf.NO_ONE);
@@ -89,8 +89,8 @@ final class ReplicaRole implements Role {
 
   @Override
   public void handOver(ReplicaOf replica, Consumer<Boolean> answered) {
-    // The target keeps its link until it has replied: with replica-serve-stale-data no, it would
-    // refuse the handshake without one.
+    // Disconnect our replicas only after the failover target has replied. With
+    // replica-serve-stale-data no, a disconnected target would refuse our handshake.
     follow(replica, links.toSuccessor(replica, answered.andThen(_ -> stream.dismissReplicas())));
   }
 
@@ -115,7 +115,8 @@ final class ReplicaRole implements Role {
     if (link.get() == null) {
       return;
     }
-    // Promotion keeps only the applied commands, so a delayed replica must first reach its target.
+    // Promotion discards unapplied commands, so a delayed replica must first catch up or reach its
+    // apply limit.
     position.requireEndReached();
     endLink();
     position.endDelay();

@@ -14,10 +14,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a master's base in a {@link PartialBase}, which the next connection continues if this one
- * breaks. The same file becomes the base of the next AOF.
+ * Stores the RDB of a full sync in a {@link PartialBase}, so that the transfer can resume after a
+ * disconnect. The same file becomes the base snapshot of the next AOF.
  *
- * <p>Owned by: the link's thread.
+ * <p>Owned by: the master link thread.
  */
 final class ResumableCopyLog implements CopyStore {
   private final @Nullable SegmentedLog log;
@@ -28,10 +28,10 @@ final class ResumableCopyLog implements CopyStore {
   private @Nullable BaseDraft draft;
 
   /**
-   * Continues a borrowed partial base.
+   * Creates a store that appends to a partial snapshot borrowed from {@link PartialBaseKeeper}.
    *
-   * @param log the AOF in whose directory it is; null if there is none
-   * @param giveBack called once, when this is closed
+   * @param log the AOF whose directory contains the file; null if there is no AOF
+   * @param giveBack called once, when this store is closed
    */
   ResumableCopyLog(
       @Nullable SegmentedLog log, PartialBase partial, MasterLink link, Runnable giveBack) {
@@ -66,7 +66,7 @@ final class ResumableCopyLog implements CopyStore {
   public long store(ReadableByteChannel rdb) throws IOException {
     ChannelCopy.drain(rdb, partial);
     if (isResumed()) {
-      // A transfer from byte 0 has been verified as it arrived.
+      // Only a resumed transfer needs this check. An uninterrupted one is verified as it arrives.
       partial.verify(() -> FullSync.require(!link.isClosed()));
     }
     return start.base().bytes();

@@ -24,23 +24,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rolls this server back to the point where it diverged from its master, using its own base and
- * AOF:
+ * Rolls this server back to the point where it diverged from its master, using its own AOF:
  *
  * <ol>
- *   <li>Load the newest base at or before the divergence point, and replay the AOF up to that
- *       point. This happens alongside the live dataset, or in its place if memory cannot hold both.
+ *   <li>Load the newest base snapshot at or before the divergence point, and replay the AOF up to
+ *       that point. This happens alongside the live dataset, or in its place if memory cannot hold
+ *       both.
  *   <li>Move the rest of the AOF to separate files.
  *   <li>Atomically switch the AOF, replication stream, history and dataset ({@link DatasetSwitch}).
  * </ol>
  *
- * <p>The writes after the divergence point will be discarded, so replicas are not served while our
- * link is down. Clients read the old dataset, as on a stock replica that awaits a full sync, and
- * REPLICAOF cancels the rollback. They get {@code -LOADING} instead with {@code repl-diskless-load
- * disabled}, or if memory cannot hold two datasets.
+ * <p>Our own replicas are not served while the master link is down, because the writes after the
+ * divergence point will be discarded. Clients read the old dataset, as on a Redis replica that
+ * awaits a full sync, and REPLICAOF cancels the rollback. Clients get {@code -LOADING} instead with
+ * {@code repl-diskless-load disabled}, or if memory cannot hold two datasets.
  *
- * <p>A failure before the AOF is changed leaves everything intact, except a dataset that was
- * flushed to free memory. A full sync then follows.
+ * <p>If the rollback fails before the AOF is changed, a full sync follows. Everything is still
+ * intact then, unless the dataset was flushed to free memory.
  *
  * <p>Owned by: the master link thread.
  */
@@ -103,8 +103,8 @@ final class Rollback {
   }
 
   /**
-   * Blocks new bases, which could cause an older base to be deleted, and waits until the AOF is
-   * idle and complete.
+   * Prevents new base snapshots, because creating one could delete the older one that the rollback
+   * needs. Then waits until the AOF is fully written and idle.
    */
   private void begin(MasterLink link, RollbackStart.Terms terms, SegmentedLog log)
       throws IOException, InterruptedException {
@@ -168,7 +168,8 @@ final class Rollback {
   }
 
   /**
-   * The newest base at or before the offset; null if the AOF has no base and starts at offset 0.
+   * Returns the newest base snapshot at or before the offset; null if the AOF starts at offset 0
+   * without a snapshot.
    */
   private static @Nullable BaseInfo baseBefore(SegmentedLog log, long offset) throws IOException {
     for (BaseInfo base : log.bases()) {

@@ -32,7 +32,7 @@ final class RollbackProgress {
     underWay = new UnderWay(offset, totalBytes, environment.nanoTime());
   }
 
-  /** Records the total bytes read from the base and the AOF segments. */
+  /** Records the total bytes read from the base snapshot and the AOF segments. */
   void read(long bytes) {
     readBytes = bytes;
   }

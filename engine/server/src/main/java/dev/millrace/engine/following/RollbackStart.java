@@ -80,8 +80,8 @@ final class RollbackStart {
 
   private String refusal() {
     if (!keeper.mayRollBack()) {
-      // A replicas-only AOF is deleted at the next startup, and the discarded writes would be lost
-      // with it.
+      // With appendonly no, the AOF exists only to serve replicas and is deleted at startup. It
+      // cannot preserve the rolled-back writes.
       return "there is no AOF to keep the discarded writes (appendonly is no, or the AOF has failed)";
     }
     if (!condition.matchesHistory()) {
@@ -101,7 +101,7 @@ final class RollbackStart {
     return takeover.beginGoingBack(from, mayReadOld ? Loading.Kind.BESIDE : Loading.Kind.BLOCKING);
   }
 
-  /** Whether the journal is the only user of the AOF. */
+  /** Whether nothing but the journal (the AOF writer) is using the AOF. */
   boolean isLogFree() {
     return takeover.isLogFree();
   }

@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether a second dataset fits in memory, based on the available memory and the last
- * attempt.
+ * Decides whether a new dataset can be loaded while the current one stays in memory. It considers
+ * the available memory, and whether the last attempt ran out of memory.
  *
  * <p>Threads: successive master link threads.
  */

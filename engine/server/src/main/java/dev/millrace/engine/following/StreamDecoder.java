@@ -13,9 +13,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes a master's replication stream, which arrives in chunks of any size, into commands.
+ * Decodes a master's replication stream into commands. The input may arrive in chunks of any size.
  *
- * <p>Owned by: one thread; the executor for the current master's stream.
+ * <p>Owned by: a single thread, which is the executor when decoding the current master's stream.
  */
 public final class StreamDecoder implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
@@ -40,8 +40,8 @@ public final class StreamDecoder implements AutoCloseable {
   }
 
   /**
-   * Checks that a replicated command is known before it is forwarded. Otherwise the effect of a
-   * command from a newer release would be missing here and on our replicas.
+   * Rejects a replicated command that this server does not know, such as one from a newer release.
+   * Skipping it would silently lose a write here and on our replicas.
    *
    * @throws UnsupportedCommandException if the command is unknown or its arity does not match
    */

@@ -9,9 +9,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Appends the master's replication stream to our own byte for byte (L1), without applying it. A
- * command is appended once it is complete, and a transaction with its EXEC, so our offset is always
- * at a command or transaction boundary.
+ * Appends the master's replication stream to our own byte for byte (law L1), without applying it.
+ * Only complete commands and transactions are appended, so our offset is always at a command or
+ * transaction boundary.
  *
  * <p>Owned by: executor thread.
  */
@@ -57,16 +57,19 @@ public final class StreamIntake implements AutoCloseable {
   }
 
   /**
-   * Resets the state after the end of our stream has changed.
+   * Resets the decoder to continue from the current end of our replication stream.
    *
-   * @param selected the database selected there, or -1 if unknown
+   * @param selected the database selected at that offset, or -1 if unknown
    */
   public void begin(int selected) {
     database = selected;
     restart();
   }
 
-  /** Discards input that has not been appended, because the link restarts at our offset. */
+  /**
+   * Discards input that is not in our replication stream yet. The master resends it after the
+   * reconnect.
+   */
   public void restart() {
     decoder.restart();
     unit.clear();

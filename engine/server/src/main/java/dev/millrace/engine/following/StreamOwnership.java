@@ -20,9 +20,9 @@ import dev.millrace.engine.replication.Replication;
  * Tracks whether this server or its master produces the replication stream, and under which
  * replication IDs.
  *
- * <p>A replica's stream is its master's, byte for byte, with the same offsets and ID; the replica
- * appends nothing of its own. A promoted replica continues under a new ID, and the old ID stays
- * valid up to that offset (PSYNC2), so the old master's other replicas can resync partially.
+ * <p>A replica's stream is an exact copy of its master's, with the same offsets and ID. A promoted
+ * replica continues under a new ID. The old ID stays valid up to the offset of the promotion
+ * (PSYNC2), so the other replicas need only a partial resync.
  *
  * <p>Owned by: executor thread.
  */
@@ -75,7 +75,8 @@ final class StreamOwnership {
     requests.demoted();
     clients.roleChanged();
 
-    // If demoted inside a transaction, its writes so far can no longer be propagated.
+    // If the server is demoted inside a transaction, the transaction's earlier writes can no longer
+    // be propagated.
     Effects effects = dataset.effects;
     if (effects.count() > 0) {
       condition.diverged();
@@ -99,11 +100,11 @@ final class StreamOwnership {
     if (!condition.matchesHistory()
         || keyspace.skipped().isAllowed()
         || keyspace.hasLocalWrites()) {
-      // The dataset does not match the old history, so partial resyncs from that history must be
-      // refused.
+      // The dataset may differ from what the old replication ID describes, so partial resyncs with
+      // that ID must be refused.
       keyspace.localWrites(false);
-      // Inside a transaction, the new base includes the writes so far; they must not reach the old
-      // AOF.
+      // If promoted inside a transaction, keep its earlier writes out of the old AOF. The new base
+      // snapshot includes them.
       dataset.effects.truncate(0);
       startNewHistory();
     } else {
@@ -113,8 +114,8 @@ final class StreamOwnership {
   }
 
   /**
-   * Starts an unrelated replication history, and replaces the AOF with a base of the current
-   * dataset.
+   * Starts a new replication ID with no predecessors, and replaces the AOF with a snapshot of the
+   * current dataset.
    */
   void startNewHistory() {
     replication.history(ReplicationHistory.startingWith(newId()));
@@ -144,7 +145,8 @@ final class StreamOwnership {
   /**
    * The position to request from a master in PSYNC.
    *
-   * @param mayLack whether the dataset may keep lacking the keys from before replication started
+   * @param mayLack whether an incomplete dataset is acceptable, because {@code repl-sync-less} is
+   *     on
    */
   MasterLink.Position wanted(boolean mayLack) {
     long here = stream.offset();
@@ -157,7 +159,10 @@ final class StreamOwnership {
         history.isNothing(here) || condition.isDiverged() || condition.lacksWrite() || lacking);
   }
 
-  /** The position for PSYNC FAILOVER to one of our replicas, using the ID that it replicates. */
+  /**
+   * The position to send to one of our replicas in PSYNC FAILOVER: our own replication ID and
+   * offset.
+   */
   MasterLink.Position wantedOfReplica() {
     return new MasterLink.Position(replication.history().id(), stream.offset(), false);
   }

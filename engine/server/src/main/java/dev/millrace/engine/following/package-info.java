@@ -5,28 +5,29 @@
  *   <li>REPLICAOF ({@code ReplicaRole}) stops local writes from entering the replication stream
  *       ({@code StreamOwnership}). The {@code MasterLink} thread connects and sends PSYNC with our
  *       offset.
- *   <li>Before PSYNC it reads the master's replication IDs ({@code MasterHistory}). A replica that
- *       is ahead, such as a former master, first rolls back to the divergence point using its own
- *       base and AOF ({@code Rejoin}, {@code Rollback}).
- *   <li>After +CONTINUE the link passes a bounded number of chunks to the executor ({@code
+ *   <li>Before PSYNC, the link reads the master's replication IDs ({@code MasterHistory}). A
+ *       replica that is ahead, such as a former master, first rolls back to the divergence point
+ *       using its own AOF ({@code Rejoin}, {@code Rollback}).
+ *   <li>After +CONTINUE, the link passes a bounded number of chunks to the executor ({@code
  *       MasterStreamQueue}). {@code MasterStream} applies each command and appends it unchanged to
  *       our stream; a transaction is appended after its EXEC. Our AOF therefore holds the master's
- *       bytes at the master's offsets (L1).
- *   <li>After +FULLRESYNC the link thread loads the RDB alongside the live dataset ({@code
- *       FullSync}, {@code IncomingDataset}) and writes it to the draft of the next base ({@code
- *       CopyLog}). Only a complete RDB replaces the AOF, stream and dataset, atomically (L5; {@code
- *       DatasetSwitch}).
- *   <li>A Millrace master announces the identity of its base. A partially received base is kept in
- *       a file ({@code PartialBaseKeeper}), and the next connection requests the rest ({@code
- *       ResumableCopyLog}).
- *   <li>With +RDBCHANNELSYNC (Redis 8.0) or +DUALCHANNELSYNC (Valkey 8.0) the RDB arrives on a
+ *       bytes at the master's offsets (law L1).
+ *   <li>After +FULLRESYNC, the link thread loads the RDB alongside the live dataset ({@code
+ *       FullSync}, {@code IncomingDataset}). It also stores the RDB as the next base snapshot
+ *       ({@code CopyLog}). Once the RDB is complete, {@code DatasetSwitch} atomically replaces the
+ *       AOF, stream and dataset (law L5).
+ *   <li>A full sync from a Millrace master is resumable, because the master identifies its
+ *       snapshot. A partially received snapshot is kept in a file ({@code PartialBaseKeeper}), and
+ *       the next connection requests the rest ({@code ResumableCopyLog}).
+ *   <li>With +RDBCHANNELSYNC (Redis 8.0) or +DUALCHANNELSYNC (Valkey 8.0), the RDB arrives on a
  *       second connection, while the stream is buffered in a bounded anonymous file ({@code
- *       StreamAhead}). Losing the first connection then costs only a PSYNC, not the full sync. With
- *       {@code repl-sync-less} the RDB is empty and has the master's current offset.
+ *       StreamAhead}). Losing the first connection then requires only another PSYNC. With {@code
+ *       repl-sync-less}, the RDB is empty and has the master's current offset.
  *   <li>With {@code repl-apply-delay}, {@code StreamIntake} appends complete commands and
- *       transactions to our stream, and {@code DelayedApply} applies them from our own AOF ({@code
- *       LogReread}) when {@code ApplySchedule} makes them due.
- *   <li>REPLICAOF NO ONE starts a new replication ID; the old one stays valid up to that offset.
+ *       transactions to our stream. {@code DelayedApply} applies them from our own AOF ({@code
+ *       LogReread}) once they are due ({@code ApplySchedule}).
+ *   <li>REPLICAOF NO ONE starts a new replication ID; the old ID stays valid up to the current
+ *       offset.
  * </ol>
  */
 @NullMarked

@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
  * {@code [^a-z]} are classes, and {@code \} escapes the next byte. An unclosed class extends to the
  * end of the pattern.
  *
- * <p>Instead of recursing at every star, a mismatch backtracks only to the last star. That is
- * sufficient for globs and bounds the work by the product of the two lengths. Two client-visible
- * Redis quirks are preserved: a pattern of only stars does not match the empty string (callers
- * special-case a single star), and nothing matches beyond {@link #STARS_MAX} stars.
+ * <p>On a mismatch, the matcher backtracks only to the last star. That is sufficient for globs, and
+ * limits the work to pattern length times string length. Two client-visible Redis quirks are
+ * preserved. A pattern of only stars does not match the empty string (callers special-case a single
+ * star). A pattern with more than {@link #STARS_MAX} stars does not match.
  *
  * <p>The static methods match bytes and do not allocate, because the executor calls them for every
- * key. An instance matches Java strings, and there stars also match the empty name.
+ * key. Instances match Java strings, and do let stars match the empty string.
  *
- * <p>Immutable; any thread.
+ * <p>Immutable and thread-safe.
  */
 public final class GlobPattern {
   /** Redis's nesting limit for stars. */
@@ -36,7 +36,7 @@ public final class GlobPattern {
     return new GlobPattern(pattern, false);
   }
 
-  /** A case-insensitive pattern for names, including escaped characters. */
+  /** Creates a case-insensitive pattern for names. Case is ignored even for escaped characters. */
   public static GlobPattern ignoringCase(String pattern) {
     return new GlobPattern(pattern.toLowerCase(Locale.ROOT), true);
   }
@@ -214,7 +214,10 @@ public final class GlobPattern {
     return b >= 'A' && b <= 'Z' ? b + 32 : b;
   }
 
-  /** One element of a {@code String} or {@code byte[]}, or of the bytes at {@code address}. */
+  /**
+   * Returns the char or byte at {@code index}. Reads from {@code heap} (a {@code String} or {@code
+   * byte[]}), or from off-heap memory at {@code address} if that is null.
+   */
   private static int at(@Nullable Object heap, long address, int index) {
     if (heap == null) {
       return Memory.getByte(address + index);

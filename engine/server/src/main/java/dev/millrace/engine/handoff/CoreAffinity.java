@@ -12,14 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pins a sleeping thread, the follower, to the core of the thread that is about to wake it. The
- * wake-up is then a context switch instead of an interrupt to an idle core.
+ * Pins a sleeping thread (the "follower") to the CPU core of the thread that is about to wake it
+ * (the "waker"). The wake-up is then a context switch instead of an interrupt to an idle core.
  *
- * <p>The follower is only pinned to a core that its waker runs on, and a release gives it the
- * waker's affinity mask, so {@code taskset} and cpusets are respected even when they change. A
+ * <p>Pinning respects {@code taskset} and cpusets, even when they change. The follower is only
+ * pinned to a core that the waker runs on, and gets the waker's affinity mask when unpinned. A
  * waker confined to one core never pins the follower.
  *
- * <p>A new thread or process inherits its creator's affinity, so the follower is released whenever
+ * <p>A new thread or process inherits its creator's affinity, so the follower is unpinned whenever
  * it constructs a {@link Thread}; see also {@link #releaseCurrentThread}.
  *
  * <p>Threads: any.
@@ -29,12 +29,18 @@ public final class CoreAffinity {
   private static final int ANY_CORE = -1;
   private static final int NO_THREAD = 0;
 
-  /** Sized for 1,024 cores, as in libc. With more cores the call fails and nothing is pinned. */
+  /**
+   * Size of a CPU mask: enough for 1,024 cores, as in libc. With more cores, the affinity calls
+   * fail and nothing is pinned.
+   */
   private static final int MASK_WORDS = 16;
 
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** {@code childValue} is Java's only hook that runs in the parent when it constructs a thread. */
+  /**
+   * Unpins a thread when it creates another thread, which would inherit the affinity. {@code
+   * childValue} is the only Java hook that runs in the parent at that point.
+   */
   private static final ThreadLocal<@Nullable CoreAffinity> OF_THREAD =
       new InheritableThreadLocal<>() {
         @Override
@@ -64,17 +70,18 @@ public final class CoreAffinity {
   private long lastRefusal;
 
   /**
-   * Creates an instance with no follower.
+   * Creates an instance with no thread to pin yet.
    *
-   * @param isAsleep whether the follower is asleep and so cannot create a thread
+   * @param isAsleep whether the thread to pin is asleep, and so cannot be creating another thread
    */
   public CoreAffinity(BooleanSupplier isAsleep) {
     this.isAsleep = isAsleep;
   }
 
   /**
-   * Releases the calling thread if it is a follower. Call this before waking a virtual thread: that
-   * may start a carrier thread, which inherits no thread-locals and so bypasses the hook.
+   * Unpins the calling thread if it is pinned to a core. Call this before waking a virtual thread.
+   * Waking may start a carrier thread, and carrier threads do not trigger the automatic unpinning,
+   * because they inherit no thread-locals.
    */
   public static void releaseCurrentThread() {
     CoreAffinity own = OF_THREAD.get();
@@ -83,7 +90,7 @@ public final class CoreAffinity {
     }
   }
 
-  /** Makes the calling thread the follower, until it calls {@link #leave}. */
+  /** Registers the calling thread as the one to pin, until it calls {@link #leave}. */
   public synchronized void join() {
     if (Kernel.IS_LINUX) {
       follower = currentThread();
@@ -98,7 +105,10 @@ public final class CoreAffinity {
     OF_THREAD.remove();
   }
 
-  /** Binds the follower to the caller's core if it can; returns whether it is bound to it. */
+  /**
+   * Tries to pin the registered thread to the caller's core. Returns whether it is now pinned
+   * there.
+   */
   public boolean bindHere() {
     if (follower == NO_THREAD) {
       return false;
@@ -113,7 +123,8 @@ public final class CoreAffinity {
       return false;
     }
     int before = core;
-    // Set before the check, so that a follower waking later blocks on the monitor in release().
+    // Set core before checking isAsleep. If the sleeper wakes after the check, its release() then
+    // waits for this monitor.
     core = here;
     if (isAsleep.getAsBoolean()) {
       if (readMask(NO_THREAD) && coresInMask() > 1 && writeMask(only(here))) {
@@ -126,12 +137,15 @@ public final class CoreAffinity {
     return false;
   }
 
-  /** Whether the follower is bound to one core. */
+  /** Whether the registered thread is pinned to one core. */
   public boolean isBound() {
     return core != ANY_CORE;
   }
 
-  /** Lets the follower run on all permitted cores again. Costs nothing if it is not bound. */
+  /**
+   * Unpins the registered thread, so that it can run on all permitted cores. Costs nothing if it is
+   * not pinned.
+   */
   public void release() {
     if (isBound()) {
       unbind();
@@ -139,7 +153,8 @@ public final class CoreAffinity {
   }
 
   private synchronized void unbind() {
-    // The waker exits before the follower only at shutdown; fall back to the process's mask then.
+    // Restore the waking thread's affinity mask. If that thread has exited (only at shutdown), use
+    // the process's mask.
     if (isBound() && (readMask(waker) || readMask((int) ProcessHandle.current().pid()))) {
       writeMask(restored.copyFrom(mask));
     }
@@ -147,8 +162,9 @@ public final class CoreAffinity {
   }
 
   /**
-   * Releases the follower and adds any cores that its last waker has gained. Linux does not widen
-   * an explicitly set affinity when the cpuset grows.
+   * Unpins the registered thread and gives it the current affinity mask of the thread that last
+   * pinned it. This is needed because Linux does not widen an explicitly set affinity when the
+   * cpuset grows.
    */
   public synchronized void refresh() {
     release();
@@ -161,7 +177,9 @@ public final class CoreAffinity {
     return (int) Calls.SYSCALL.call(errno, Kernel.GETTID, 0, 0, 0);
   }
 
-  /** Reads the affinity of a thread into {@link #mask}; {@link #NO_THREAD} is the caller. */
+  /**
+   * Reads a thread's affinity into {@link #mask}. Pass {@link #NO_THREAD} for the calling thread.
+   */
   private boolean readMask(int thread) {
     return Calls.GETAFFINITY.call(errno, thread, mask.byteSize(), mask.address(), 0) == 0;
   }

@@ -30,8 +30,8 @@ public final class Doorbell {
   /** How the thread sleeps. */
   enum Mechanism {
     /**
-     * Avoids the mutex and extra system call of parking, which cost 10 % of a request at light
-     * load.
+     * Calls futex directly. Parking adds a mutex and a system call, which cost 10 % of a request's
+     * time at light load.
      */
     FUTEX,
     PARK
@@ -60,10 +60,10 @@ public final class Doorbell {
   }
 
   /**
-   * Sleeps until {@code ready} is true or the deadline has passed. The thread that makes it true
-   * then calls {@link #ring}. Allocates nothing.
+   * Sleeps until {@code ready} is true or the deadline has passed. A thread that makes {@code
+   * ready} true must then call {@link #ring}. Allocates nothing.
    *
-   * @param deadlineNanos by {@link System#nanoTime}
+   * @param deadlineNanos on the {@link System#nanoTime} clock
    */
   public void await(BooleanSupplier ready, long deadlineNanos) {
     while (!ready.getAsBoolean()) {
@@ -71,7 +71,8 @@ public final class Doorbell {
       if (nanos <= 0) {
         return;
       }
-      // A full fence: either the next check sees the work, or its producer sees this state.
+      // This store is a full fence, so no wake-up is lost: either the check below sees the work, or
+      // the producer sees ASLEEP.
       STATE.setVolatile(state, 0L, ASLEEP);
       if (!ready.getAsBoolean()) {
         sleep(nanos);
@@ -90,12 +91,14 @@ public final class Doorbell {
     parked = Thread.currentThread();
     if (isAsleep()) {
       environment.parkNanos(nanos);
-      // An interrupt that stayed set would end every later sleep at once.
+      // Clear the interrupt flag, which would otherwise end every later sleep at once.
       Thread.interrupted();
     }
   }
 
-  /** Wakes the thread if it sleeps; it then sees everything that the caller has stored. */
+  /**
+   * Wakes the sleeping thread, if any. The caller's earlier writes are visible to the woken thread.
+   */
   public void ring() {
     // The caller's last store may be a release store, which could be reordered with the next read.
     VarHandle.fullFence();

@@ -7,17 +7,21 @@ final class Kernel {
   private static final String ARCHITECTURE = System.getProperty("os.arch");
   private static final boolean IS_X86 = ARCHITECTURE.equals("amd64");
 
-  /** Whether the system call numbers below are those of this machine. */
+  /**
+   * Whether this is Linux on x86-64 or AArch64, the platforms whose system call numbers are listed
+   * below.
+   */
   static final boolean IS_LINUX =
       System.getProperty("os.name").equals("Linux") && (IS_X86 || ARCHITECTURE.equals("aarch64"));
 
-  // The C library has no function for futex, and older ones have none for gettid.
+  // Raw system call numbers: libc has no wrapper for futex, and older versions have none for
+  // gettid.
   static final int FUTEX = IS_X86 ? 202 : 98;
   static final int GETTID = IS_X86 ? 186 : 178;
 
   private Kernel() {}
 
-  /** Linked lazily on first use. */
+  /** Holds the libc function handles, so that they are linked only on first use. */
   static final class Calls {
     static final SystemCall SYSCALL = SystemCall.returningLong("syscall");
     static final SystemCall GETCPU = SystemCall.returningInt("sched_getcpu");

@@ -1,23 +1,26 @@
 package dev.millrace.engine.limits;
 
 /**
- * The total memory budget for all clients' unread replies and queued requests. It is excluded from
- * {@code maxmemory}, so that slow clients do not cause key eviction.
+ * The total memory budget for all clients' unread replies and queued requests. This memory is
+ * excluded from {@code maxmemory}, so that slow clients do not cause key eviction.
  *
- * @param holdBytes above this, clients with unread replies are paused
- * @param closeBytes above this, excluding the largest client, clients are closed
+ * @param holdBytes total above which clients with unread replies are paused
+ * @param closeBytes total above which clients are disconnected; the largest client does not count
+ *     toward it
  */
 record BufferBudget(long holdBytes, long closeBytes) {
   private static final long HOLD_BYTES_MIN = 64L << 20;
   private static final long CLOSE_BYTES_MIN = 256L << 20;
 
-  /** The budget with a small {@code maxmemory}, provided the machine has enough memory. */
+  /**
+   * The client buffer limit used when {@code maxmemory} is small, if the machine has enough memory.
+   */
   private static final long SMALL_SERVER_BYTES = 1L << 30;
 
   private static final int HOLD_SHARE = 16;
 
   /**
-   * The budget of a server.
+   * Derives the client buffer limits from the machine's memory and {@code maxmemory}.
    *
    * @param machineBytes 0 if unknown
    * @param maxmemoryBytes 0 for no limit

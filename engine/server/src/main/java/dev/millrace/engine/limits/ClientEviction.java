@@ -28,12 +28,13 @@ import org.slf4j.LoggerFactory;
  * maxmemory-clients} or, if that is unset, the {@link BufferBudget}. Replicas and {@code CLIENT
  * NO-EVICT} clients are exempt.
  *
- * <p>Unread replies, and requests queued behind them or behind a blocked command, count as
- * <em>buffered</em>. All other client memory also counts toward {@code maxmemory}.
+ * <p><em>Buffered</em> memory means unread replies, plus requests that wait behind unread replies
+ * or a blocked command. Only the remaining client memory counts toward {@code maxmemory}.
  *
- * <p>With either directive set, a client is measured at the end of each round in which it got a
- * reply. All clients are also measured ten times a second, because the executor does not see a
- * partial request grow. Otherwise only buffered memory is measured, once a second.
+ * <p>If {@code maxmemory} or {@code maxmemory-clients} is set, a client is measured after each
+ * executor loop iteration in which it got a reply. All clients are also measured ten times a
+ * second, because the executor does not see a partial request grow. If neither is set, only
+ * buffered memory is measured, once a second.
  *
  * <p>Owned by: executor thread.
  */
@@ -41,7 +42,7 @@ final class ClientEviction implements Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(ClientEviction.class);
   private static final Pattern CHOSEN_BY_CLIENT = Pattern.compile("(?<= name=| user=)\\S+");
 
-  /** A lower limit would evict every client. */
+  /** The minimum effective {@code maxmemory-clients}. A lower limit would evict every client. */
   private static final long LIMIT_BYTES_MIN = 128 * 1024;
 
   private static final long UNDER_WAY_BYTES_MAX = 1024 * 1024;
@@ -55,7 +56,10 @@ final class ClientEviction implements Periodic {
   private BufferBudget budget = BufferBudget.of(machineBytes, 0);
   private long budgetMaxmemory;
 
-  /** The clients that got a reply in the last round, and still had their batch when counted. */
+  /**
+   * The clients that got a reply in the last executor loop iteration. Their measured memory still
+   * includes their request batch.
+   */
   private final List<Client> answered = new ArrayList<>();
 
   private final CountedMemory sum = new CountedMemory();
@@ -68,20 +72,27 @@ final class ClientEviction implements Periodic {
     this.statistics = statistics;
   }
 
-  /** The clients' share of {@code maxmemory} at the last count; 0 while there is no limit. */
+  /**
+   * Client memory that counts toward {@code maxmemory}, as last measured; 0 if no memory limit is
+   * set.
+   */
   long countedBytes() {
     return sum.maxmemoryBytes();
   }
 
   /**
-   * Recounts a client; returns whether total buffered memory exceeds the backpressure threshold.
+   * Measures a client's memory again. Returns whether the buffers of all clients together exceed
+   * the backpressure threshold.
    */
   boolean isCrowdedWith(Client client) {
     count(client);
     return sum.bufferedBytes() > budget().holdBytes();
   }
 
-  /** Applies a new {@code maxmemory} immediately: by the next tick each client could use 64 MB. */
+  /**
+   * Returns the client buffer limits, recomputed if {@code maxmemory} has changed. That cannot wait
+   * for the next timer tick, because each client could buffer 64 MB by then.
+   */
   private BufferBudget budget() {
     long maxmemory = config.memory.maxmemory.value();
     if (maxmemory != budgetMaxmemory) {
@@ -111,7 +122,10 @@ final class ClientEviction implements Periodic {
     return bytes;
   }
 
-  /** Counts the clients that got a reply in this round. */
+  /**
+   * Measures the clients that got a reply in this executor loop iteration, and enforces {@code
+   * maxmemory-clients}.
+   */
   void endOfRound() {
     if (!isCounting()) {
       return;
@@ -128,10 +142,11 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Recounts the last round's clients, whose batches are now released and should not cause key
-   * eviction. The batch of {@code running} is also excluded, up to a size limit.
+   * Measures the most recently answered clients again. Their request batches have since been
+   * released, and should not cause key eviction.
    *
-   * @return the clients' share of {@code maxmemory} without that batch
+   * @return the client memory that counts toward {@code maxmemory}, excluding the current batch of
+   *     {@code running} up to a size limit
    */
   long countAgain(@Nullable Client running) {
     countAnswered();
@@ -227,7 +242,10 @@ final class ClientEviction implements Periodic {
     }
   }
 
-  /** The largest client is not counted, because its own limits may exceed the budget. */
+  /**
+   * Closes the largest clients until the {@link BufferBudget} is met. The largest remaining client
+   * does not count toward the total, because the per-client limits may exceed the budget.
+   */
   private void evictForBudget() {
     long closeBytes = budget().closeBytes();
     if (sum.bufferedBytes() <= closeBytes) {

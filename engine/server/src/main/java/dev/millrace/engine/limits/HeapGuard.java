@@ -14,10 +14,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Prevents clients from exhausting the Java heap, which would kill the process. Keys and values are
  * off-heap; the heap holds clients and their state: subscriptions, watched keys, blocked commands
- * and scripts. When that state fills most of the heap, commands that would add to it are rejected,
- * and if that is not enough, so are new connections.
+ * and scripts. When the heap is nearly full, commands that add such state are rejected. If it fills
+ * further, new connections are rejected too.
  *
- * <p>Only a GC reveals the live size, so one is requested when the JVM would soon start one anyway.
+ * <p>Only a GC reveals the size of the live data, so this class requests a GC when usage is high
+ * enough that one is imminent anyway.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,7 +35,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
       "OOM command not allowed when the server's heap is nearly full.";
 
   /**
-   * Heap thresholds in percent: usage that triggers a GC, then high and critical usage after it.
+   * Heap usage thresholds. CHECK triggers a GC; HIGH and CRITICAL apply to the usage after that GC.
    */
   private static final int CHECK_PERCENT = 80;
 
@@ -72,7 +73,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
 
   @Override
   public @Nullable String refusal(Command command, Asked asked) {
-    // Resuming a blocked command frees its blocking state.
+    // Always allow a blocked command to resume, because that frees its blocking state.
     if (room == Room.ENOUGH || asked == Asked.TO_RESUME) {
       return null;
     }

@@ -15,7 +15,10 @@ import java.util.List;
  * <p>Owned by: executor thread.
  */
 final class IdleClients implements Periodic {
-  /** A client that reads while it writes is only slowed down at the limit, and not closed. */
+  /**
+   * How long a client may be idle at the query buffer limit before it counts as deadlocked. A
+   * client that keeps reading replies is only throttled.
+   */
   private static final long DEADLOCK_MILLIS = 5_000;
 
   private static final long SECOND_MILLIS = 1_000;
@@ -38,7 +41,8 @@ final class IdleClients implements Periodic {
       }
       long quietMillis = connection.quietMillis(nowMillis);
       if (client.repliesHeld() > 0) {
-        // The client is waiting for the disk. Its idle time starts when it gets the reply.
+        // The client's reply is held until the AOF write completes, so the client does not count as
+        // idle.
         client.interacted(nowMillis, null);
         continue;
       }

@@ -42,9 +42,9 @@ public final class Limits {
   private final MemoryPeak memoryPeak;
 
   /**
-   * The limits of one server.
+   * Creates the limit checks of one server.
    *
-   * @param tracking notifies clients of tracked keys that are evicted
+   * @param tracking notifies clients when keys that they track are evicted
    */
   public Limits(
       Core core,
@@ -68,8 +68,8 @@ public final class Limits {
             () -> store.backlog().retainBytes() + scripts.countedBytes(),
             link::isSet,
             core.loading());
-    // Evictions are propagated before the effects of the command that caused them, and its client
-    // gets the invalidations before the reply.
+    // Propagate evictions before the writes of the command that caused them. Also send tracking
+    // invalidations before that command's reply.
     Runnable propagateEvictions =
         () -> {
           if (dataset.dispatching.current().flushEffectsSoFar()) {
@@ -88,8 +88,8 @@ public final class Limits {
         new WriteGuard(
             storage.keeper()::obstacleToWrites,
             storage::lastSaveForbidsWrites,
-            // With voters, the in-sync replicas count instead, even while they connect to a new
-            // leader.
+            // With consensus, the in-sync replica set replaces min-replicas-to-write, even while
+            // replicas reconnect to a new leader.
             config.consensus.isOn() ? _ -> null : minReplicas::refusal,
             dataset.clock);
     fitness =
@@ -137,7 +137,7 @@ public final class Limits {
     return new UnreadReplies(own, clientEviction, core.config().network);
   }
 
-  /** Counts the memory of the clients that got a reply in this round. */
+  /** Measures the memory of the clients that got a reply in this executor loop iteration. */
   public void endOfRound() {
     clientEviction.endOfRound();
   }
@@ -162,7 +162,9 @@ public final class Limits {
     return new IdleClients(core.clients(), core.config().network);
   }
 
-  /** Continues an eviction that a command had no time to finish. */
+  /**
+   * The background task that continues key eviction after a command's eviction time limit ran out.
+   */
   public Slice keyEviction() {
     return memory;
   }

@@ -39,11 +39,12 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   private boolean unfinished;
 
   /**
-   * Guards {@code dataset}.
+   * Creates the guard for {@code dataset}.
    *
-   * @param streamHasRoom whether the journal and replicas are keeping up (L7)
-   * @param isSnapshotCongested whether a snapshot has no room for evicted keys (L7)
-   * @param whenEvicted propagates the evictions ahead of the command's own effects
+   * @param streamHasRoom whether AOF writes and replicas are keeping up (law L7)
+   * @param isSnapshotCongested whether a running snapshot has no buffer space for the keys that
+   *     would be evicted (law L7)
+   * @param whenEvicted propagates the evictions before the command's own writes
    */
   MemoryGuard(
       Dataset dataset,
@@ -74,8 +75,8 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   }
 
   /**
-   * Whether a transaction may grow although memory is full. Redis 7.0 refuses that, because a
-   * queued command takes memory whatever it will do; later versions allow reads and deletions.
+   * Whether a command may be queued in MULTI while over {@code maxmemory}. Redis 7.0 rejects all
+   * commands then, because queuing itself takes memory. Later versions allow reads and deletions.
    */
   private boolean mayQueue() {
     Client client = dataset.call.current();
@@ -84,7 +85,10 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
         && client.transaction().memoryBytes() < QUEUE_BYTES_MAX_WHEN_FULL;
   }
 
-  /** Whether this replica, which may ignore {@code maxmemory}, would refuse writes as a master. */
+  /**
+   * Whether this replica would reject writes with OOM if it were promoted. As a replica, it may be
+   * ignoring {@code maxmemory}.
+   */
   boolean wouldRefuseAsMaster() {
     return keyspace.evictionPolicy() == EvictionPolicy.NOEVICTION
         && countedBytes() > room.bytesAsMaster();
@@ -97,15 +101,18 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
     unfinished = countedBytes() > bytes;
   }
 
-  /** Updates the memory limit that the keyspace applies to deferrable work. */
+  /**
+   * Tells the keyspace its current share of {@code maxmemory}, so that it can defer work that would
+   * exceed the share.
+   */
   @Override
   public void tick(long nowMillis) {
     keyspace.room(room.bytes());
   }
 
   /**
-   * Continues an unfinished eviction in the background. Starting one is left to the next command,
-   * so that its client gets tracking invalidations before its reply.
+   * Continues an unfinished eviction in the background. A new eviction is started only by a
+   * command, so that the client gets tracking invalidations before the reply.
    */
   @Override
   public boolean run(long nowMillis) {
@@ -123,29 +130,35 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
     return unfinished;
   }
 
-  /** Excludes deleted values retained only for a snapshot, which must not cause evictions. */
+  /**
+   * The keyspace memory that counts toward {@code maxmemory}. Deleted values that a running
+   * snapshot still holds are excluded, so that they cause no evictions.
+   */
   private long countedBytes() {
     return keyspace.usedBytes() - keyspace.lazyFree().beingSavedBytes();
   }
 
-  /** The dataset must not change while clients are paused. */
+  /** Whether clients are paused. The dataset must not change then, so nothing is evicted. */
   private boolean isPaused() {
     return clients.pauses().isPaused(dataset.clock.getAsLong());
   }
 
   /**
-   * Returns true if usage is within the limit, or eviction is still in progress and will continue.
+   * Evicts keys for a bounded time. Returns true if memory usage is now within the limit, or if
+   * eviction will continue later.
    */
   private boolean evict(long roomBytes) {
     long deadline = environment.nanoTime() + EVICTION_NANOS_MAX;
     int evicted = 0;
     while (countedBytes() > roomBytes) {
       if (isSnapshotCongested.getAsBoolean()) {
-        // Writers are paused meanwhile. Eviction resumes when the snapshot has room.
+        // Postpone eviction until the snapshot has buffer space again. Writers are paused until
+        // then.
         unfinished = keyspace.evictionPolicy() != EvictionPolicy.NOEVICTION;
         return unfinished;
       } else if (!keyspace.lazyFree().isIdle()) {
-        // A large value counts until it is fully freed, so evict no other key meanwhile.
+        // Finish lazy freeing before evicting another key, because a large value counts as used
+        // memory until it is fully freed.
         unfinished = keyspace.lazyFreeSlice(Math.max(0, deadline - environment.nanoTime()));
       } else if (keyspace.evictOne() == 0) {
         return false;

@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the keyspace's share of {@code maxmemory}, which also covers the backlog, scripts, and
- * client memory outside the {@link BufferBudget}.
+ * Computes how much of {@code maxmemory} is left for the keyspace. It subtracts the replication
+ * backlog, scripts, and the client memory that {@link BufferBudget} does not cover.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,20 +38,21 @@ final class MemoryRoom {
     this.loading = loading;
   }
 
-  /** The keyspace's limit, based on the last count of client memory. */
+  /** The memory available to the keyspace, based on the last measurement of client memory. */
   long bytes() {
     // Fast path: this runs before each command, and usually there is no limit.
     return config.memory.maxmemory.value() == 0 ? Long.MAX_VALUE : beside(clients.countedBytes());
   }
 
   /**
-   * The keyspace's limit after recounting clients, excluding the current batch of {@code running}.
+   * The memory available to the keyspace, after measuring client memory again. The request batch of
+   * the {@code running} client is not counted.
    */
   long bytesWhile(@Nullable Client running) {
     return beside(clients.countAgain(running));
   }
 
-  /** The limit that would apply to this replica after a promotion. */
+  /** The memory that would be available to the keyspace if this replica were promoted. */
   long bytesAsMaster() {
     return within(config.memory.maxmemory.value(), clients.countedBytes());
   }
@@ -64,7 +65,10 @@ final class MemoryRoom {
     return limit == 0 ? Long.MAX_VALUE : Math.max(0, limit - clientBytes - otherBytes.getAsLong());
   }
 
-  /** By default a replica ignores {@code maxmemory} and leaves eviction to its master. */
+  /**
+   * The effective {@code maxmemory}, or 0 if none applies. By default a replica ignores the limit
+   * and leaves eviction to its master.
+   */
   private long limitBytes() {
     boolean ignored = isReplica.getAsBoolean() && config.replication.replicaIgnoreMaxmemory.value();
     return ignored || loading.isBlocking() ? 0 : config.memory.maxmemory.value();

@@ -7,9 +7,10 @@ import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pubsub.Outbox;
 
 /**
- * Decides when to pause a client until it reads its replies (L7): at its own limit, or much earlier
- * while the total across clients is too high. A client with no unread replies is never paused
- * because of other clients, since one application thread may be serving them in turn.
+ * Decides when to pause a client until it reads its replies (law L7). Normally the client's own
+ * output limit applies. A much lower limit applies while all clients together have too many unread
+ * replies. A client with no unread replies is never paused, because one application thread may be
+ * using several connections in turn.
  *
  * <p>Owned by: executor thread.
  */
@@ -17,7 +18,10 @@ final class UnreadReplies implements OutputBound {
   /** The per-client limit on unread replies while the total across clients is too high. */
   static final long CROWDED_BYTES = 1 << 20;
 
-  /** Leaves headroom for push messages, which cannot be paused and would get the client closed. */
+  /**
+   * The limit on unread replies for clients that also receive push messages. It leaves headroom,
+   * because push messages cannot be paused and an overflow closes the client.
+   */
   static final long BESIDE_MESSAGES_BYTES = Outbox.NORMAL_BYTES_MAX / 2;
 
   private final OutputBound own;
@@ -25,7 +29,7 @@ final class UnreadReplies implements OutputBound {
   private final NetworkSettings settings;
 
   /**
-   * Creates the bound.
+   * Creates the limiter.
    *
    * @param own applies {@code client-output-buffer-limit}, or its default, to a single client
    */

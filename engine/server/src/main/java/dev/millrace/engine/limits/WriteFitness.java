@@ -7,7 +7,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a replica could accept writes if it were promoted now, which a planned failover requires.
+ * Checks whether a replica could accept writes if it were promoted now. A planned failover requires
+ * that.
  *
  * <p>Owned by: executor thread.
  *
@@ -20,7 +21,7 @@ record WriteFitness(
     BooleanSupplier isOutOfMemory) {
   private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Why it could not; null if it could. */
+  /** Returns why this replica could not accept writes as a master, or null if it could. */
   @Nullable String obstacle() {
     if (diskRefusal.get() != null) {
       return "it cannot write its AOF or RDB file";

@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects writes that could be lost: while the AOF's disk is full or the journal has failed, after
- * a failed save if that is configured to stop writes, and while too few replicas are within {@code
+ * Rejects writes that could be lost. That is the case when the AOF cannot be written, when a save
+ * has failed with {@code stop-writes-on-bgsave-error}, or when too few replicas are within {@code
  * min-replicas-max-lag}. Disk errors also fail PING, so that health checks notice them.
  *
  * <p>Owned by: executor thread.
@@ -35,10 +35,10 @@ final class WriteGuard implements Gatekeeper {
   private final LongSupplier clockMillis;
 
   /**
-   * Guards the writes.
+   * Creates the guard.
    *
-   * @param journal the state that keeps the AOF from taking writes, or null
-   * @param saveFailed whether the last save failed and that is to stop writes
+   * @param journal supplies the reason why the AOF cannot be written, or null
+   * @param saveFailed whether writes must stop because the last save failed
    */
   WriteGuard(
       Supplier<@Nullable JournalState> journal,

@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that accepts the clients of one listening socket, which keeps those system calls off
- * the event loops. After a failure, such as a lack of file descriptors, it pauses for a second:
- * connected clients are served as before, and nothing spins (L7).
+ * A thread that accepts connections on one listening socket, so that the event loops do not have
+ * to. After a failure, such as running out of file descriptors, it pauses for a second instead of
+ * spinning (law L7). Connected clients are unaffected.
  *
- * <p>Threads: whichever starts and stops listening.
+ * <p>Threads: called by the thread that starts and stops listening.
  */
 final class Acceptor {
   private static final Logger LOG = LoggerFactory.getLogger(Acceptor.class);
@@ -97,13 +97,16 @@ final class Acceptor {
     }
   }
 
-  /** The lock keeps {@link #close} from interrupting a descriptor that was closed and reused. */
+  /**
+   * Closes the listening socket. Synchronized so that {@link #close} cannot interrupt a descriptor
+   * that was already closed and reused.
+   */
   private synchronized void closeListener() {
     closed = true;
     listener.close();
   }
 
-  /** Stops listening. Afterwards the address is free, and no further client is handed over. */
+  /** Stops listening. On return, the address is free and no more connections are accepted. */
   void close() {
     synchronized (this) {
       if (!closed) {

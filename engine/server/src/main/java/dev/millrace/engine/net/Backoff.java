@@ -1,8 +1,8 @@
 package dev.millrace.engine.net;
 
 /**
- * Bounds the share of time that an optimisation may lose when it does not pay: after each loss it
- * is suspended for a multiple of that loss.
+ * Limits the share of time that a speculative optimisation may waste. After each wasted attempt,
+ * the optimisation is suspended for a multiple of the time lost.
  *
  * <p>Owned by: one event loop.
  */
@@ -12,10 +12,10 @@ final class Backoff {
   private long restUntil;
 
   /**
-   * Starts with full credit.
+   * Creates an instance that is not backing off.
    *
-   * @param lossNanosMax the cap on a single loss. One such loss after a long loss-free period
-   *     causes no backoff, so a single GC or slow command has no effect
+   * @param lossNanosMax the most time that one wasted attempt is charged. A single loss after a
+   *     long period without losses is forgiven, so one GC pause or slow command causes no backoff
    */
   Backoff(int restPerLoss, long lossNanosMax, long now) {
     this.restPerLoss = restPerLoss;

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * One event loop's pool of idle request batches, which keep their memory for reuse.
  *
- * <p>Owned by: its event loop; {@link #drop} also by one cleanup thread at a time after the loop
- * has ended; {@link #mapped} any thread.
+ * <p>Owned by: its event loop. After the loop has ended, one cleanup thread at a time may call
+ * {@link #drop}. Any thread may call {@link #mapped}.
  */
 final class BatchPool {
   /** The pool's memory limit: enough for thousands of batches of one short command each. */

@@ -10,14 +10,17 @@ import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 
 /**
- * An entry of {@code bind} that gets a listening socket. {@code *} is all of IPv4. {@code ::} is
- * all of IPv6, and also all of IPv4 unless the list names single IPv4 addresses.
+ * One address in the {@code bind} directive. {@code *} means all IPv4 addresses. {@code ::} means
+ * all IPv6 addresses; it also covers IPv4, unless the directive lists specific IPv4 addresses.
  *
- * @param text as it is written; with a leading hyphen if the address may be missing here
- * @param all the whole list
+ * @param text the address as written; a leading hyphen marks it as optional
+ * @param all all addresses in the directive
  */
 public record BindName(String text, List<String> all) {
-  /** The entries to listen on. Both wildcards share one socket. */
+  /**
+   * Returns the addresses that each need a listening socket. The IPv4 and IPv6 wildcards share one
+   * socket.
+   */
   public static List<BindName> of(List<String> names) {
     List<BindName> all = entries(names);
     List<BindName> wildcards = all.stream().filter(BindName::isWildcard).limit(1).toList();
@@ -47,7 +50,7 @@ public record BindName(String text, List<String> all) {
     return bare().equals("::*") || bare().matches("0*:[0:]*:0*");
   }
 
-  /** As in Redis, a host name counts as IPv4. */
+  /** Whether {@code bind} lists an IPv4 address. As in Redis, a host name counts as IPv4. */
   private boolean listsIpv4() {
     return all.stream().anyMatch(name -> !name.contains(":"));
   }
@@ -59,7 +62,10 @@ public record BindName(String text, List<String> all) {
         && entries(all).stream().noneMatch(BindName::isIpv4Wildcard);
   }
 
-  /** Whether it accepts IPv4 clients although the list does not ask for that, unlike in Redis. */
+  /**
+   * Whether this IPv6 wildcard also accepts IPv4 clients although {@code bind} lists no IPv4
+   * address. Redis would not accept them.
+   */
   boolean addsIpv4() {
     return isIpv6Wildcard() && !listsIpv4();
   }
@@ -79,9 +85,10 @@ public record BindName(String text, List<String> all) {
   }
 
   /**
-   * Whether the server may go on after it failed to listen here: the entry is optional, and this
-   * host lacks the address or an earlier entry covers it. A port that another server holds is an
-   * error, because clients would reach one server or the other depending on the address.
+   * Whether a failure to listen on this address can be ignored. The address must be optional, and
+   * either absent from this host or covered by an earlier {@code bind} entry. A port held by
+   * another server is always an error, because clients would reach different servers on different
+   * addresses.
    */
   public boolean maySkip() {
     if (!text.startsWith("-")) {

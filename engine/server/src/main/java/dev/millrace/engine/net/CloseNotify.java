@@ -7,17 +7,21 @@ import java.lang.invoke.VarHandle;
 import javax.net.ssl.SSLEngine;
 
 /**
- * Treats a client's close_notify as a half-close, so that the client still gets its replies. By
- * default Java's engine stops encrypting in TLS 1.2, and Netty's in every version.
+ * Treats a client's TLS close_notify as a half-close, so that the client still gets its replies. By
+ * default, a close_notify also closes the output: in Java's engine with TLS 1.2, and in Netty's
+ * engine with every version.
  *
- * <p>Stateless; any thread.
+ * <p>Stateless and thread-safe.
  */
 final class CloseNotify {
   private static final byte ALERT_RECORD = 21;
 
   private CloseNotify() {}
 
-  /** Holds Netty's private flag, so that it is looked up only if BoringSSL is in use. */
+  /**
+   * Holder for the handle of Netty's private {@code receivedShutdown} field, so that it is looked
+   * up only if BoringSSL is in use.
+   */
   private static final class Netty {
     static final VarHandle RECEIVED_SHUTDOWN = find();
 
@@ -32,24 +36,28 @@ final class CloseNotify {
     }
   }
 
-  /** Prepares an engine whose handshake is complete. */
+  /**
+   * Makes the engine keep its output open after a close_notify. Call once the handshake is
+   * complete.
+   */
   static void keepOutputOpen(SSLEngine engine) {
     if (engine instanceof ReferenceCountedOpenSslEngine netty) {
-      // BoringSSL can write after a close_notify, but Netty closes both directions unless it
-      // believes that it has done so already. It has no public switch for this.
+      // BoringSSL can write after a close_notify, but Netty closes both directions and has no
+      // option to prevent it. This flag makes Netty assume that it has already handled the
+      // shutdown.
       Netty.RECEIVED_SHUTDOWN.set(netty, true);
     }
   }
 
   /**
-   * Whether a record of this type ends the input and must be kept from the engine. In TLS 1.2 an
-   * alert shows in the record's header; TLS 1.3 disguises it as data.
+   * Whether a TLS record is an alert. An alert ends the input and must not be passed to the engine.
+   * Only TLS 1.2 alerts are detected, because TLS 1.3 disguises them as data.
    */
   static boolean isAlert(byte recordType) {
     return recordType == ALERT_RECORD;
   }
 
-  /** Whether the engine has decrypted a close_notify without reporting it in its result. */
+  /** Whether BoringSSL has received a close_notify that the unwrap result did not report. */
   static boolean wasReceived(SSLEngine engine) {
     return engine instanceof ReferenceCountedOpenSslEngine netty
         && netty.sslPointer() != 0

@@ -17,27 +17,29 @@ import org.jspecify.annotations.Nullable;
  * A client connection, as seen by the rest of the server. Each sender's output is sent in call
  * order.
  *
- * <p>Threads: any, unless a method states otherwise. The socket belongs to one event loop, which
- * processes replies after {@link NetworkServer#wakeLoops} and all other operations immediately.
+ * <p>Threads: any, unless a method states otherwise. The socket belongs to one event loop. Replies
+ * are sent after the next {@link NetworkServer#wakeLoops}; all other operations wake the loop
+ * immediately.
  */
 public final class Connection implements ReplySink {
   /** The number of outstanding bytes at which {@link #isWritable} becomes false. */
   public static final long WRITABLE_BYTES = 1 << 20;
 
-  /** Why the batch held by the executor is waiting. */
+  /** What this connection's current request batch is waiting for on the executor. */
   public enum Wait {
     /** Waiting for its turn, or for server-side work such as SAVE or disk I/O. */
     SERVER,
 
     /**
-     * Waiting for the client to read its replies, which it might only do after sending everything.
+     * Waiting for the client to read its replies. A pipelining client may not read until it has
+     * sent all its requests.
      */
     READER,
 
     /**
-     * Waiting for an event that may never occur: an element for a blocking command, or the end of a
-     * pause. As in Redis, EOF from the client cancels this command and all later ones. TCP delivers
-     * the EOF only after all preceding data.
+     * Waiting for an event that may never occur: data for a blocking command, or the end of a
+     * client pause. As in Redis, EOF from the client cancels the waiting command and all later
+     * ones. Detecting the EOF requires reading all data sent before it.
      */
     EVENT
   }
@@ -131,9 +133,9 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Sets whether the client still has to authenticate. Until it does, low limits apply and each
-   * batch holds one command, because that command may lift the limits. Executor thread, before it
-   * returns the batch.
+   * Sets whether the client still has to authenticate. Unauthenticated clients have low request
+   * size limits. They get one command per batch, because each command may be the AUTH that lifts
+   * the limits. Call on the executor thread, before returning the batch.
    */
   public void restricted(boolean mustAuthenticate) {
     restricted = mustAuthenticate;
@@ -177,7 +179,10 @@ public final class Connection implements ReplySink {
     return intake.requests().memoryBytes();
   }
 
-  /** Whether requests are waiting on a client, or remain queued from such a wait; may be stale. */
+  /**
+   * Whether input is being buffered because the client is blocked or not reading its replies. Stays
+   * true until that input is consumed. May be stale.
+   */
   public boolean isReadingAhead() {
     return wait != Wait.SERVER || intake.requests().aheadBytes() > 0;
   }
@@ -187,14 +192,14 @@ public final class Connection implements ReplySink {
     return intake.isInputOverLimit();
   }
 
-  /** Whether it was closed because its queued requests exceeded the input limit. */
+  /** Whether the connection was closed because its queued requests exceeded the input limit. */
   public boolean wasClosedForInputLimit() {
     return intake.wasClosedForInputLimit();
   }
 
   /**
-   * The time since the last socket read or write. The result may be too high by the interval
-   * between calls, but is 0 if there was traffic since the last call. Executor thread.
+   * Returns the time since the last socket read or write, or 0 if there was traffic since the
+   * previous call. It may overestimate by up to the interval between calls. Executor thread only.
    */
   public long quietMillis(long nowMillis) {
     long traffic = bytesRead.getOpaque() + bytesSent.getOpaque();
@@ -207,7 +212,10 @@ public final class Connection implements ReplySink {
     return moved ? 0 : nowMillis - quietSinceMillis;
   }
 
-  /** Adds bytes that are held before sending to the outstanding count; negative to remove them. */
+  /**
+   * Adds replies that are being held back to {@link #bytesOutstanding}. Pass a negative value to
+   * subtract them.
+   */
   public void held(long bytes) {
     outstanding.addAndGet(bytes);
   }
@@ -301,13 +309,14 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Sets why the executor's batch is waiting; reset when the batch is returned. Executor thread.
+   * Records what the current request batch is waiting for. The value is reset when the executor
+   * returns the batch. Executor thread only.
    */
   public void waitFor(Wait what) {
     if (wait != what) {
       wait = what;
-      // The loop writes its state and then reads wait. This does the reverse, so no update is
-      // missed.
+      // The event loop writes its state, then reads wait. We write wait, then read its state, so at
+      // least one side sees the other's update.
       if (what != Wait.SERVER && intake.dependsOnWait()) {
         mailbox.run(intake::advance);
       }
@@ -319,7 +328,10 @@ public final class Connection implements ReplySink {
     return wait;
   }
 
-  /** Closes a client that is over its input limit and does not read, and logs why. */
+  /**
+   * Closes a client that exceeds its input limit while not reading its replies, and logs the
+   * reason.
+   */
   public void closeForInputLimit() {
     closing = true;
     mailbox.run(() -> intake.closeForInputLimit("behind replies that it does not read"));
@@ -335,9 +347,9 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Lends out the socket's sending side. The future completes once all earlier output is sent, or
-   * fails if the connection closes first. The caller is the only permitted sender until {@link
-   * TakenSocket#close}; receiving continues.
+   * Gives the caller exclusive write access to the socket, until {@link TakenSocket#close}. The
+   * event loop keeps receiving. The future completes once all earlier output is sent, or fails if
+   * the connection closes first.
    */
   public CompletableFuture<TakenSocket> takeSocket() {
     CompletableFuture<TakenSocket> taken = new CompletableFuture<>();

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The process's file descriptors. Any thread. */
+/** Reports the process's file descriptor usage. Thread-safe. */
 public final class Descriptors {
   private static final Logger LOG = LoggerFactory.getLogger(Descriptors.class);
 

@@ -17,7 +17,7 @@ final class EventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
   private static final long STOP_SECONDS = 5;
 
-  /** Keeps an error that repeats itself from flooding the server log. */
+  /** Pause after an unexpected error, so that a recurring error does not flood the server log. */
   private static final long PAUSE_AFTER_ERROR_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Environment environment;
@@ -41,7 +41,8 @@ final class EventLoop {
 
   /** Drains the mailbox, closes the sockets, and waits for the thread to exit. */
   void stop() {
-    // Start the thread even if the network never started, because it frees the driver.
+    // Start the thread even if the network never started, because only the thread closes the
+    // driver.
     start();
     mailbox.run(() -> {
       finishing = true;

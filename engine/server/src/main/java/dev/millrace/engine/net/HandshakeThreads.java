@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Runs TLS handshake steps in an order that wastes no work under overload. Handshakes in progress
- * have priority, and new ones run in LIFO order: the oldest client is closest to its own timeout,
- * so with FIFO every response could arrive too late.
+ * A thread pool for TLS handshake steps, ordered to waste no work under overload. Handshakes in
+ * progress run first. New handshakes run in LIFO order, because with FIFO every client could time
+ * out before its turn.
  *
- * <p>The queue holds at most one step per handshake (L7).
+ * <p>The queue holds at most one step per handshake (law L7).
  *
  * <p>Threads: any.
  */
@@ -29,7 +29,7 @@ final class HandshakeThreads {
     ANSWERED
   }
 
-  /** A step that was submitted. */
+  /** A queued or running step of a TLS handshake. */
   final class Step implements Runnable {
     private final long number = submitted.incrementAndGet();
     private final Progress progress;
@@ -40,7 +40,7 @@ final class HandshakeThreads {
       this.work = work;
     }
 
-    /** Returns true if the step had not started, and so never runs. */
+    /** Cancels the step. Returns false if it has already started. */
     boolean cancel() {
       return threads.remove(this);
     }
@@ -55,7 +55,7 @@ final class HandshakeThreads {
   private final ThreadPoolExecutor threads;
   private Load load = Load.NORMAL;
 
-  @SuppressWarnings("ThreadLocalUsage") // its threads end with this object
+  @SuppressWarnings("ThreadLocalUsage") // the pool's threads do not outlive this object
   private final ThreadLocal<TlsBuffers.Buffer> scratch =
       ThreadLocal.withInitial(TlsBuffers.Buffer::new);
 
@@ -71,7 +71,10 @@ final class HandshakeThreads {
     threads.setThreadFactory(worker -> named.newThread(() -> runWithScratch(worker)));
   }
 
-  /** With four or more cores, leaves half of them for established connections. */
+  /**
+   * Returns the number of handshake threads. With four or more cores, at least half of the cores
+   * are left for established connections.
+   */
   static int countFor(int cores) {
     return Math.min(cores, Math.clamp(cores / 2, 2, THREADS_MAX));
   }
@@ -83,19 +86,22 @@ final class HandshakeThreads {
   }
 
   /**
-   * Queues a step, which is given a buffer to use while it runs.
+   * Queues a handshake step. The step receives a scratch buffer, valid while it runs.
    *
    * @throws RejectedExecutionException after {@link #stop}
    */
   Step submit(Progress progress, Consumer<TlsBuffers.Buffer> work) {
     Step step = new Step(progress, work);
-    // Also ends a storm whose last steps were cancelled.
+    // Refresh the load state, which may still be STORM if cancellations emptied the queue.
     Load _ = load();
     threads.execute(step);
     return step;
   }
 
-  /** A storm begins when {@value #STORM_STEPS} steps are waiting, and lasts until none is. */
+  /**
+   * Updates and returns the load state. It becomes STORM when {@value #STORM_STEPS} handshake steps
+   * are queued, and NORMAL again when the queue is empty.
+   */
   synchronized Load load() {
     int waiting = threads.getQueue().size();
     if (waiting >= STORM_STEPS) {
@@ -106,7 +112,7 @@ final class HandshakeThreads {
     return load;
   }
 
-  /** Waits for the steps that were not cancelled. */
+  /** Shuts down the pool, waiting for the remaining handshake steps to finish. */
   void stop() {
     threads.close();
   }

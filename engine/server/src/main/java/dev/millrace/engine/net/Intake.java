@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The event loop's side of one connection: decides when to read, passes batches to the sink, writes
- * replies, and handles closing.
+ * The event loop's side of one connection: decides when to read, passes request batches to the
+ * {@link RequestSink}, writes replies, and handles closing.
  *
- * <p>L7: reading stops at a full batch as long as progress depends only on the server. While it
- * depends on a client ({@link Wait}), stopping could deadlock, so reading continues up to {@code
+ * <p>Normally, reading stops once the next batch is full (law L7). If the executor is waiting on a
+ * client ({@link Wait}), stopping could deadlock, so reading continues up to {@code
  * client-query-buffer-limit}. For the same reason, input that will never run is read and discarded.
  *
  * <p>Owned by: the connection's event loop.
@@ -25,14 +25,14 @@ import org.slf4j.LoggerFactory;
 final class Intake implements Endpoint {
   private static final Logger LOG = LoggerFactory.getLogger(Intake.class);
 
-  /** The last connection event reported to the sink. */
+  /** The last connection event reported to the {@link RequestSink}. */
   private enum Announced {
     NOTHING,
     CONNECTED,
     DISCONNECTED
   }
 
-  /** Why the loop calls {@link #retry} soon. */
+  /** The reason why a call of {@link #retry} is scheduled, if any. */
   private enum Retry {
     NONE,
     SINK_FULL,
@@ -58,7 +58,7 @@ final class Intake implements Endpoint {
     NO,
     AFTER_REPLIES,
     AT_ONCE,
-    /** At once, because of {@code client-query-buffer-limit}. */
+    /** Closing immediately, because {@code client-query-buffer-limit} was exceeded. */
     FOR_INPUT_LIMIT
   }
 
@@ -69,7 +69,9 @@ final class Intake implements Endpoint {
   private final RequestQueue requests;
   private final Unsent unsent = new Unsent();
 
-  /** The in-flight batch, until the sink accepts it. */
+  /**
+   * A batch that is ready for the executor, but that the {@link RequestSink} has not accepted yet.
+   */
   private @Nullable RequestBatch unoffered;
 
   private Announced announced = Announced.NOTHING;
@@ -149,14 +151,17 @@ final class Intake implements Endpoint {
     updateReading();
   }
 
-  /** Resumes deferred work; returns false if the sink is still full. */
+  /** Resumes deferred work. Returns false if the executor's queue is still full. */
   boolean retry() {
     retry = Retry.NONE;
     advance();
     return retry != Retry.SINK_FULL;
   }
 
-  /** Notifies the sink of the connection, once; returns false if the sink is full. */
+  /**
+   * Reports the new connection to the executor, unless already done. Returns false if the
+   * executor's queue is full.
+   */
   private boolean announce() {
     if (announced == Announced.NOTHING) {
       if (!server.sink().connected(connection) && !mailbox.isStopping()) {
@@ -167,7 +172,10 @@ final class Intake implements Endpoint {
     return true;
   }
 
-  /** Passes the next batch to the sink if one is ready; returns false if the sink is full. */
+  /**
+   * Passes the next batch to the executor if one is ready. Returns false if the executor's queue is
+   * full.
+   */
   private boolean deliver() {
     try {
       requests.refill();
@@ -196,7 +204,8 @@ final class Intake implements Endpoint {
     if (now != input) {
       input = now;
     }
-    // Read only after the write above: see Connection.waitFor.
+    // Read the wait state only after writing "input", so that no update is missed; see
+    // Connection.waitFor.
     Wait wait = connection.waitsFor();
     if (now == Input.OVER_LIMIT && wait == Wait.EVENT) {
       closeForInputLimit("behind a blocked or paused command");
@@ -222,21 +231,25 @@ final class Intake implements Endpoint {
     if (requests.ignoresInput()) {
       return true;
     }
-    // Before authentication, read ahead only to reach an EOF that is already in the socket buffer.
+    // For an unauthenticated client, keep reading only after it has hung up, in order to reach the
+    // EOF.
     return wait != Wait.SERVER && (!connection.restricted() || peer != Peer.SENDING);
   }
 
-  /** Whether the loop must be notified when the {@link Wait} changes. Any thread. */
+  /**
+   * Whether the event loop must be notified when the connection's {@link Wait} state changes. May
+   * be called from any thread.
+   */
   boolean dependsOnWait() {
     return peer != Peer.SENDING || input != Input.ROOM_LEFT;
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   boolean isInputOverLimit() {
     return input == Input.OVER_LIMIT;
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   boolean wasClosedForInputLimit() {
     return closing == Closing.FOR_INPUT_LIMIT;
   }
@@ -251,7 +264,10 @@ final class Intake implements Endpoint {
     advance();
   }
 
-  /** Queues replies in order, then closes the connection or releases the batch if requested. */
+  /**
+   * Queues a chain of replies for sending. The first buffer says whether to close the connection
+   * afterwards, and which request batch to release.
+   */
   void write(ReplyBuffer first) {
     RequestBatch completed = (RequestBatch) first.completes();
     boolean closeAfter = first.closeAfter();
@@ -280,7 +296,7 @@ final class Intake implements Endpoint {
 
   void flush() {
     flushPending = false;
-    // Run any markers at the head of the queue.
+    // Run any afterReplies() callbacks that are already at the head of the queue.
     unsent.sent(0);
     link.send();
   }
@@ -301,7 +317,8 @@ final class Intake implements Endpoint {
     requests.discard();
     if (closing == Closing.NO) {
       closing = Closing.AFTER_REPLIES;
-      // This may run in the middle of a poll, so go through the mailbox, which flushes.
+      // Go through the mailbox, because that flushes the output even if this is called during a
+      // socket poll.
       mailbox.run(() -> {
         afterReplies(link::close);
         advance();
@@ -323,7 +340,11 @@ final class Intake implements Endpoint {
     advance();
   }
 
-  /** Closes at once and logs why; {@code where} says what the requests waited for. */
+  /**
+   * Closes the connection for exceeding {@code client-query-buffer-limit}.
+   *
+   * @param where text for the log message that says what the requests were waiting for
+   */
   void closeForInputLimit(String where) {
     if (!isAborted()) {
       LOG.warn(
@@ -363,11 +384,12 @@ final class Intake implements Endpoint {
   }
 
   /**
-   * Handles EOF from the client. Many clients disconnect without waiting for a reply, so received
-   * commands still run, up to one that waits for an event. A half-closed client may still be
-   * reading: it remains a client, subject to all limits, until its replies are sent.
+   * Handles EOF from the client. Commands already received still run, because many clients
+   * disconnect without waiting for replies. Execution stops at the first blocked or paused command.
+   * A half-closed client may still be reading, so it stays connected, subject to all limits, until
+   * its replies are sent.
    *
-   * @return false if the sink is full
+   * @return false if the executor's queue is full
    */
   private boolean endIfDue() {
     if (peer != Peer.ENDED) {
@@ -391,7 +413,8 @@ final class Intake implements Endpoint {
       server.forget(connection);
     }
     if (!requests.hasUnfinished() && connection.isOpen()) {
-      // No limits apply to this client any more, so send only what the socket accepts immediately.
+      // Output limits no longer apply to a disconnected client, so do not buffer: send what the
+      // socket accepts now, then close.
       link.send();
       link.close();
     }

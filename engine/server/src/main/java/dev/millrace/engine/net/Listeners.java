@@ -101,9 +101,9 @@ final class Listeners {
   }
 
   /**
-   * Listens on a Unix socket, unless another server does so at that path.
+   * Listens on a Unix socket. Fails if another server is already listening at that path.
    *
-   * @param permissions as in {@code chmod}; 0 leaves them as they are
+   * @param permissions the file mode, as in {@code chmod}; 0 keeps the default
    */
   void listenUnix(Path path, int permissions) throws IOException {
     // Set before binding, because clients may be accepted immediately.

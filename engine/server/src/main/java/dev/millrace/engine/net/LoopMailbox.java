@@ -14,13 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The ordered queue of work that other threads submit to one event loop: replies ({@link
- * ReplyBuffer}), returned batches ({@link RequestBatch}) and other tasks ({@link Runnable}). The
- * loop is woken once per burst, and flushes each connection once per burst.
+ * ReplyBuffer}), returned batches ({@link RequestBatch}) and other tasks ({@link Runnable}). For
+ * each burst of messages, the loop is woken once and flushes each connection once.
  *
  * <p>The queue is bounded indirectly: there is one batch per connection, and replies count toward
  * {@link Connection#bytesOutstanding}.
  *
- * <p>Owned by: its event loop; {@link #offer}, {@link #wake} and the counters any thread.
+ * <p>Owned by: its event loop. Any thread may call {@link #offer} and {@link #wake}, and read the
+ * counters.
  */
 final class LoopMailbox {
   private static final int CHUNK = 1024;
@@ -97,7 +98,8 @@ final class LoopMailbox {
     if (offering.staysAwake() || !queue.isEmpty()) {
       return Wait.NEVER;
     }
-    // Clear before the final check, so that a later producer sees false and wakes the loop.
+    // Clear the flag before the last queue check, so that a producer that enqueues after the check
+    // wakes the loop.
     attended.set(false);
     if (!queue.isEmpty()) {
       return Wait.NEVER;
@@ -133,7 +135,7 @@ final class LoopMailbox {
     }
   }
 
-  /** Offers a batch to the sink; returns false if the sink is full. */
+  /** Offers a batch to the executor. Returns false if the executor's queue is full. */
   boolean offerToSink(RequestBatch batch) {
     return offering.offer(batch);
   }
@@ -160,7 +162,7 @@ final class LoopMailbox {
     }
   }
 
-  /** Calls {@link Intake#retry} after the next poll, in the order of these calls. */
+  /** Schedules {@link Intake#retry} for after the next poll. Retries run in FIFO order. */
   void retryLater(Intake intake) {
     postponed.addLast(intake);
   }
@@ -170,7 +172,8 @@ final class LoopMailbox {
     for (int i = 0; i < waiting; i++) {
       Intake first = postponed.pollFirst();
       if (first != null && !first.retry()) {
-        // The ring is full, so stop. The intake requeued itself at the tail; restore its position.
+        // The executor's queue is full, so stop. The failed retry requeued itself at the tail; move
+        // it back to the head.
         Intake again = postponed.pollLast();
         if (again != null) {
           postponed.addFirst(again);
@@ -180,7 +183,10 @@ final class LoopMailbox {
     }
   }
 
-  /** Starts shutdown: events that the sink rejects are dropped, and free batches are unmapped. */
+  /**
+   * Starts shutdown. From now on, events that the {@link RequestSink} rejects are dropped, and
+   * returned batches are freed instead of pooled.
+   */
   void stopping() {
     stopping = true;
   }
@@ -189,7 +195,10 @@ final class LoopMailbox {
     return stopping;
   }
 
-  /** Drops late messages and unmaps the free batches. Called last by the loop. */
+  /**
+   * Drops the remaining messages and frees the pooled batches. The event loop calls this just
+   * before it exits.
+   */
   void finish() {
     drainAfterStop();
     batches.clear();

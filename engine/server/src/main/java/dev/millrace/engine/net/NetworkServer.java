@@ -25,24 +25,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens, accepts, and runs the event loops. Clients and TLS handshakes share a budget of file
- * descriptors, so that the AOF can always open a segment. If descriptors run out all the same,
- * accepting pauses for a second at a time ({@link Acceptor}).
+ * Listens, accepts connections, and runs the event loops. Clients and TLS handshakes together may
+ * use only a limited number of file descriptors, so that the AOF can always open a segment. If
+ * descriptors still run out, accepting pauses for a second at a time ({@link Acceptor}).
  *
- * <p>Threads: start and stop by one thread; the rest any.
+ * <p>Threads: one thread starts and stops the server; any thread may call the other methods.
  */
 public final class NetworkServer {
 
-  /** Read once at startup, because an executor pinned to a core would later see only one core. */
+  /**
+   * The number of CPU cores. Read once at startup, because an executor pinned to a core would later
+   * see only one.
+   */
   static final int CORES = Runtime.getRuntime().availableProcessors();
 
-  /** Descriptors kept for segments, bases and replicas' transfers. */
+  /** File descriptors reserved for AOF segments, snapshots and transfers to replicas. */
   private static final int RESERVED_DESCRIPTORS = 64;
 
-  /** Descriptors for clients beyond {@code maxclients}, until they have their error reply. */
+  /** File descriptors reserved for sending an error to clients beyond {@code maxclients}. */
   private static final int REFUSAL_DESCRIPTORS = 32;
 
-  /** Accepted sockets that no event loop has counted yet; they use reserved descriptors. */
+  /**
+   * Maximum number of accepted sockets waiting for an event loop. These are not counted as clients
+   * yet, so they use reserved descriptors.
+   */
   private static final int UNCOUNTED_MAX = 16;
 
   private static final Logger LOG = LoggerFactory.getLogger(NetworkServer.class);
@@ -57,7 +63,9 @@ public final class NetworkServer {
   private final Semaphore uncounted = new Semaphore(UNCOUNTED_MAX);
   private final AtomicInteger accepted = new AtomicInteger();
 
-  /** Null until TLS is enabled, because its classes are slow to load. */
+  /**
+   * The TLS acceptor. It stays null until TLS is enabled, because the TLS classes are slow to load.
+   */
   private volatile @Nullable TlsEntrance tls;
 
   private final Map<Long, Connection> connections = new ConcurrentHashMap<>();
@@ -157,9 +165,9 @@ public final class NetworkServer {
   }
 
   /**
-   * Listens on a Unix socket too, unless another server does so at that path.
+   * Also listens on a Unix socket. Fails if another server is already listening at that path.
    *
-   * @param permissions as in {@code chmod}; 0 leaves them as they are
+   * @param permissions the file mode, as in {@code chmod}; 0 keeps the default
    */
   public void listenUnix(Path path, int permissions) throws IOException {
     listeners.listenUnix(path, permissions);
@@ -248,15 +256,18 @@ public final class NetworkServer {
     pollNanos = machine.environment().cores() > 1 ? TimeUnit.MICROSECONDS.toNanos(micros) : 0;
   }
 
-  /** Whether an event loop may lend the executor its core: see {@link Offering}. */
+  /**
+   * Sets whether the executor may be woken on an event loop's CPU core ({@code executor-affinity});
+   * see {@link Offering}.
+   */
   public void lendCores(boolean on) {
     lendsCores = on;
   }
 
   /**
    * Wakes the event loops to send the replies queued since the last call. The executor calls this
-   * at the end of each burst. It costs one check per loop, plus a system call if that loop is
-   * asleep.
+   * after each burst of commands. It costs one check per loop, plus a system call for each sleeping
+   * loop.
    */
   public void wakeLoops() {
     for (EventLoop loop : loops) {
@@ -264,17 +275,20 @@ public final class NetworkServer {
     }
   }
 
-  /** The highest {@code maxclients} that the process has file descriptors for, once it listens. */
+  /**
+   * The highest {@code maxclients} that the file descriptor limit allows. Valid after {@link
+   * #start}.
+   */
   public int clientsMax() {
     return Math.max(1, connectionsMax - REFUSAL_DESCRIPTORS);
   }
 
-  /** The number of descriptors in the budget that clients are not using. */
+  /** The number of file descriptors still available for new clients. */
   int freeDescriptors() {
     return connectionsMax - connections.size();
   }
 
-  /** The number of connections not yet reported to the sink as disconnected. */
+  /** The number of connections not yet reported to the executor as disconnected. */
   public int connectionCount() {
     return connections.size();
   }
@@ -284,7 +298,10 @@ public final class NetworkServer {
     return wholeTraffic().minus(trafficBefore);
   }
 
-  /** CONFIG RESETSTAT. The event loops own the counters, so this records a baseline to subtract. */
+  /**
+   * Resets the traffic counters for CONFIG RESETSTAT. Only the event loops may write them, so this
+   * records a baseline to subtract.
+   */
   public void resetStatistics() {
     trafficBefore = wholeTraffic();
   }
@@ -298,7 +315,8 @@ public final class NetworkServer {
   }
 
   /**
-   * Allocated batches, free or in use; 0 after {@link #stop} once the executor has returned all.
+   * The number of allocated request batches, pooled or in use. It drops to 0 after {@link #stop},
+   * once the executor has returned every batch.
    */
   public int batchesMapped() {
     int sum = 0;
@@ -321,9 +339,9 @@ public final class NetworkServer {
   }
 
   /**
-   * Closes all sockets and stops the event loops. The sink is still notified of disconnects, but
-   * events it rejects are dropped. The executor may return its batches later. Does nothing if
-   * already stopped, for example after a failed {@link #start}.
+   * Closes all sockets and stops the event loops. Disconnects are still reported to the {@link
+   * RequestSink}, but are dropped if it is full. The executor may return its batches later. Does
+   * nothing if already stopped, for example after a failed {@link #start}.
    */
   public void stop() {
     if (stopped) {

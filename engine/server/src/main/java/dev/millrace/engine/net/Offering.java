@@ -6,36 +6,52 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Offers one event loop's batches to the executor, and wakes it once per socket poll. No request is
- * delayed to wait for others (decision 0009).
+ * Passes one event loop's request batches to the executor, and wakes the executor once per socket
+ * poll. No request is delayed to wait for others (decision 0009).
  *
- * <p>At light load the loop lends its own core to the executor, which is faster than waking another
- * core. It backs off if the core is not returned in time, because the executor is busy or another
- * process is competing for it. With a few fast clients, the loop busy-polls between requests
- * ({@link Polling}).
+ * <p>At light load, the loop "lends" its CPU core: the executor is woken on that core, which is
+ * faster than waking an idle one. Lending is suspended if the loop gets its core back late, due to
+ * a busy executor or a competing process. With a few fast clients, the loop busy-polls between
+ * requests instead ({@link Polling}).
  *
  * <p>Owned by: its event loop.
  */
 final class Offering {
-  /** Like {@link #pendingCommandsMax}, in bytes. Reply size is estimated from the last reply. */
+  /**
+   * The executor is woken before the poll ends once this many request and reply bytes are pending;
+   * see also {@link #pendingCommandsMax}. Reply size is estimated from the client's last reply.
+   */
   private static final int PENDING_BYTES_MAX = 64 * 1024;
 
-  /** Above this, running the commands takes longer than waking another core. */
+  /**
+   * The most commands for which the executor is woken on the event loop's core. Running more takes
+   * longer than waking another core.
+   */
   static final int COMMANDS_ON_THIS_CORE = 63;
 
   /**
-   * No lending for this long after a large poll. Some polls are small even under heavy load, and
-   * lending for them would keep pulling the executor off the core where it runs in parallel.
+   * After a poll with many commands, the executor is kept off the event loop's core for this long.
+   * Otherwise the occasional small poll under heavy load would keep pulling the executor off its
+   * own core.
    */
   static final long AFTER_LARGE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** Roughly the round-trip time of a hand-off to another core on a virtual machine. */
+  /**
+   * How long the executor may use the event loop's core before the time counts as lost. Roughly one
+   * cross-core round trip on a virtual machine.
+   */
   private static final long LOAN_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-  /** Backoff factor that limits the delay from late-returned cores to 0.5 % of the time. */
+  /**
+   * Backoff factor for sharing the event loop's core with the executor. It limits the time lost
+   * waiting for the core to 0.5 %.
+   */
   private static final int REST_PER_LOSS = 200;
 
-  /** The time slice that Linux gives another program. */
+  /**
+   * Cap on the time counted as lost in one hand-off. It equals the time slice that Linux gives a
+   * competing process.
+   */
   private static final long LOSS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(3);
 
   private final Environment environment;
@@ -82,7 +98,7 @@ final class Offering {
     this.lending = new Backoff(REST_PER_LOSS, LOSS_NANOS_MAX, environment.nanoTime());
   }
 
-  /** Offers a batch; false when the sink has no room. */
+  /** Offers a batch to the executor. Returns false if the executor's queue is full. */
   boolean offer(RequestBatch batch) {
     int commands = batch.count();
     int bytes = batch.filled();
@@ -95,7 +111,10 @@ final class Offering {
     return true;
   }
 
-  /** Counts a batch that the sink has taken. */
+  /**
+   * Records a batch that was queued for the executor, and wakes the executor early if enough work
+   * is pending.
+   */
   void offered(int commands, long bytes, long nanosSinceClientsLast, long polledAt) {
     firstRequestAt = polledAt;
     pendingCommands += commands;

@@ -3,9 +3,9 @@ package dev.millrace.engine.net;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long a TLS handshake may wait for its peer. In a reconnect storm the clients' machines are
- * overloaded too, and a client that is dropped starts again, so a fixed limit can keep all of them
- * out for ever. The limit is therefore extended while slow peers are seen to make progress.
+ * The timeout for a TLS handshake's peer. In a reconnect storm, the clients' machines are
+ * overloaded too. With a fixed timeout, all clients could time out and retry forever. The timeout
+ * is therefore extended while slow peers are seen to make progress.
  *
  * <p>Threads: any.
  */

@@ -3,12 +3,12 @@ package dev.millrace.engine.net;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether an event loop busy-polls after a request, for the reply and the next request; an
- * executor on another core does the same. When a few clients send requests back to back, wake-ups
- * dominate latency.
+ * Decides whether an event loop busy-polls after a request, waiting for the reply and the next
+ * request. An executor on another core then busy-polls too. This helps when a few clients send
+ * requests back to back, because wake-ups then dominate latency.
  *
- * <p>Polling wastes CPU if nothing arrives, and adds latency on a contended core, because a thread
- * that yields waits longer than one that is woken. After an unsuccessful poll, polling is therefore
+ * <p>Polling wastes CPU if nothing arrives. On a contended core it also adds latency, because a
+ * yielding thread waits longer than a woken one. After an unsuccessful poll, polling is therefore
  * suspended for {@value #REST_PER_LOSS} times the time lost.
  *
  * <p>Owned by: one event loop.
@@ -22,7 +22,10 @@ final class Polling {
     OFF,
     FOR_REPLY,
     FOR_REQUEST,
-    /** Timed out before the reply. The executor may have yielded, so lost time still accrues. */
+    /**
+     * Polling timed out before the reply arrived. The further wait also counts as lost time,
+     * because the polling executor may have yielded its core.
+     */
     REPLY_LATE
   }
 

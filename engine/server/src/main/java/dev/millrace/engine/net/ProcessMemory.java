@@ -19,7 +19,7 @@ public interface ProcessMemory {
     return Runtime.getRuntime().maxMemory();
   }
 
-  /** Includes garbage. */
+  /** The used Java heap, including uncollected garbage. */
   default long heapUsedBytes() {
     return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
   }

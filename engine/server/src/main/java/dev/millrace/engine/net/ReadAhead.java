@@ -5,13 +5,13 @@ import dev.millrace.engine.memory.Region;
 import java.util.ArrayDeque;
 
 /**
- * Buffers the input that follows a waiting command. It stays undecoded, because the index of short
- * commands is larger than the commands themselves and is on the Java heap.
+ * Buffers a client's input while one of its commands is waiting. The input is not decoded yet:
+ * decoding builds an index on the Java heap, which for short commands is larger than the input.
  *
- * <p>Owned by: the connection's event loop; {@link #bytes} any thread.
+ * <p>Owned by: the connection's event loop. Any thread may call {@link #bytes}.
  */
 final class ReadAhead {
-  /** Pages are touched only as they are filled. */
+  /** Size of one buffer chunk. Its pages use physical memory only once they are written. */
   static final int CHUNK_BYTES = 1 << 20;
 
   private final ArrayDeque<Region> chunks = new ArrayDeque<>(0);

@@ -14,14 +14,14 @@ import java.lang.foreign.MemorySegment;
  */
 final class Refusal implements Endpoint {
   /** The reason for a rejection and its error reply. */
-  @SuppressWarnings("ImmutableEnumChecker") // nothing writes to the segment
+  @SuppressWarnings("ImmutableEnumChecker") // the reply's memory is never modified
   enum Reason {
     TOO_MANY("-ERR max number of clients reached\r\n"),
     PROTECTED(
         "-DENIED protected mode: the default user has no password, so only local clients"
             + " are accepted. Set requirepass (or set a password with ACL SETUSER default), or"
             + " run CONFIG SET protected-mode no if the network is trusted.\r\n"),
-    /** Before its handshake a TLS client could not read a reply. */
+    /** Sends no error, because a TLS client cannot read one before its handshake. */
     NO_HANDSHAKE("");
 
     private final MemorySegment reply;

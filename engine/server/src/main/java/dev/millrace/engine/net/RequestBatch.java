@@ -24,7 +24,7 @@ public final class RequestBatch extends RequestBuffer {
     super(spares);
   }
 
-  /** The connection it came from. */
+  /** The connection that sent this batch. */
   public Connection connection() {
     return Objects.requireNonNull(connection, "a free batch has no connection");
   }

@@ -35,9 +35,12 @@ final class RequestQueue {
 
   private enum Decoding {
     CURRENT,
-    /** The in-flight batch may be an AUTH that lifts the limits for the following input. */
+    /**
+     * Decoding waits for the in-flight batch, which may be an AUTH that lifts the size limits on
+     * later requests.
+     */
     POSTPONED,
-    /** After a protocol error, or because the connection is closing: input is ignored. */
+    /** Input is ignored, because of a protocol error or because the connection is closing. */
     STOPPED
   }
 
@@ -115,7 +118,7 @@ final class RequestQueue {
     if (error != null) {
       stopAt(error);
     } else if (in.count() == 0 && decoder.consumed() > 0) {
-      // Empty lines only, and maybe the beginning of a command.
+      // Only empty lines were consumed. Release the batch, but keep any partial command after them.
       filling = null;
       carryTail(in);
       mailbox.giveBatch(in);
@@ -195,8 +198,8 @@ final class RequestQueue {
     }
   }
 
-  // The getters below may be called from any thread. They may read a batch that now belongs to the
-  // executor or another connection.
+  // The getters below may be called from any thread. Their results are approximate, because the
+  // batch may have just passed to the executor or another connection.
 
   /** The number of bytes queued behind the in-flight batch. */
   long bytes() {

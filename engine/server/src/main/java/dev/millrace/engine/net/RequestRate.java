@@ -1,8 +1,8 @@
 package dev.millrace.engine.net;
 
 /**
- * Moving averages of how often requests reach an event loop, and how often each client sends one.
- * Their quotient is the number of active clients.
+ * Tracks two moving averages: the interval between requests on an event loop, and the interval
+ * between requests of a single client. Their ratio estimates the number of active clients.
  *
  * <p>Owned by: one event loop.
  */
@@ -11,8 +11,9 @@ final class RequestRate {
   private static final long NANOS_MAX = 20_000_000;
 
   /**
-   * With more clients than this, a wake-up finds enough work to amortize its cost. The threshold is
-   * much lower on two cores, where polling threads compete with local clients.
+   * The most active clients for which busy-polling pays off. With more, each wake-up finds enough
+   * work to amortize its cost. The limit is much lower on two cores, where polling threads compete
+   * with local clients.
    */
   private static final int CLIENTS_POLLED_FOR = NetworkServer.CORES > 2 ? 16 : 3;
 

@@ -3,12 +3,12 @@ package dev.millrace.engine.net;
 import java.io.IOException;
 import java.net.Socket;
 
-/** The layer over a socket to another server: plain TCP or TLS. */
+/** Wraps an outgoing socket in TLS, or leaves it as plain TCP. */
 @FunctionalInterface
 public interface SocketLayer {
   /**
-   * Sets up the layer. Closing the underlying socket closes both immediately. The returned socket
-   * need not be closed, and closing it may block.
+   * Wraps a connected socket. To disconnect immediately, close the underlying socket. The returned
+   * socket need not be closed, and closing it may block.
    *
    * @param connected a connected socket with its timeouts set
    * @return the socket to read and write

@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sending side of a connection's socket, lent to a transfer thread. It has a descriptor of its
- * own for {@code sendfile}, except with NIO or TLS. {@link #writeFile} always works.
+ * Exclusive write access to a connection's socket, for a thread that sends files to a replica. It
+ * provides a duplicate descriptor for {@code sendfile}, except with NIO or TLS. {@link #writeFile}
+ * works with every transport.
  *
  * <p>Owned by: the transfer thread.
  */
@@ -39,7 +40,7 @@ public final class TakenSocket implements AutoCloseable {
     return connection;
   }
 
-  /** Whether there is a descriptor to send to. */
+  /** Whether a file descriptor is available for writing to the socket directly. */
   public boolean hasDescriptor() {
     return descriptor.isPresent();
   }
@@ -98,7 +99,7 @@ public final class TakenSocket implements AutoCloseable {
     return done;
   }
 
-  /** Gives the sending side back to the connection. A second call does nothing. */
+  /** Returns write access to the connection. A second call does nothing. */
   @Override
   public void close() {
     if (closed) {

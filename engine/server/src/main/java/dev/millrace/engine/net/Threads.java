@@ -3,13 +3,13 @@ package dev.millrace.engine.net;
 import dev.millrace.backlog.Environment;
 import java.util.concurrent.TimeUnit;
 
-/** Waits for the network's threads. */
+/** Helper for joining the network threads at shutdown. */
 final class Threads {
   private Threads() {}
 
   /**
-   * Returns whether the thread ended in time. Waits uninterruptibly and restores the interrupt
-   * flag, because the caller then frees memory and descriptors that the thread uses.
+   * Joins a thread and returns whether it ended in time. The wait is uninterruptible, because the
+   * caller then frees memory and descriptors that the thread uses. The interrupt flag is preserved.
    */
   static boolean join(Environment environment, Thread thread, long seconds) {
     long deadline = environment.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);

@@ -7,13 +7,16 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /**
- * The memory in which one event loop encrypts and decrypts. A connection holds a buffer only while
- * it has an incomplete record or unsent ones.
+ * One event loop's buffer pool for TLS encryption and decryption. A connection holds a buffer only
+ * while it has a partially received record or unsent records.
  *
  * <p>Owned by: its event loop.
  */
 final class TlsBuffers implements AutoCloseable {
-  /** Larger than any TLS record. A handshake stops receiving with this many bytes buffered. */
+  /**
+   * An upper bound on the size of a TLS record. During a handshake, reading pauses once this many
+   * bytes are buffered.
+   */
   static final int RECORD_BYTES_MAX = 32 * 1024;
 
   private static final int FREE_MAX = 256;
@@ -23,7 +26,10 @@ final class TlsBuffers implements AutoCloseable {
   final Spans unencrypted = new Spans();
   private final ArrayDeque<Buffer> free = new ArrayDeque<>();
 
-  /** The bytes {@code [start, end)} of a region, whose pages are touched only as they are used. */
+  /**
+   * An off-heap buffer whose data lies in {@code [start, end)}. Its pages use physical memory only
+   * once they are written.
+   */
   static final class Buffer implements AutoCloseable {
     static final int BYTES = RECORD_BYTES_MAX + Driver.RECEIVE_BYTES + Driver.OVERRUN_BYTES;
 

@@ -11,15 +11,15 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Accepts TLS connections. A connection becomes a client only after its handshake: until then it
+ * Accepts TLS connections. A connection becomes a client only after its handshake. Until then it
  * holds just its socket and handshake state, and is subject to a {@link PeerTimeLimit}. While too
- * many handshakes are in progress, new clients wait in the kernel's backlog (L7).
+ * many handshakes are in progress, new clients wait in the kernel's listen backlog (law L7).
  *
  * <p>Handshakes run on {@link HandshakeThreads}, so that a burst of them does not stall the event
  * loops.
  *
- * <p>Threads: the event loops; {@link #listeners}, {@link #stopHandshakes} and {@link #close} the
- * thread that starts and stops the network.
+ * <p>Threads: the event loops. The thread that starts and stops the network calls {@link
+ * #listeners}, {@link #stopHandshakes} and {@link #close}.
  */
 final class TlsEntrance implements AutoCloseable {
   private static final int HANDSHAKES_MAX = 4096;
@@ -37,7 +37,7 @@ final class TlsEntrance implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("tls-timeout").factory());
 
-  /** Does not start listening. */
+  /** Creates the TLS acceptor without listening yet. */
   TlsEntrance(NetworkServer server, TlsEngines engines) {
     this.server = server;
     this.engines = engines;
@@ -54,8 +54,8 @@ final class TlsEntrance implements AutoCloseable {
   }
 
   /**
-   * Aborts the handshake with the slowest peer if a new client needs its descriptor. Handshakes may
-   * only use descriptors that clients do not need.
+   * If file descriptors have run out, frees one for a new client by aborting the slowest handshake.
+   * Clients have priority over handshakes.
    */
   void yieldDescriptor() {
     if (handshakes.size() >= server.freeDescriptors()) {
@@ -110,7 +110,8 @@ final class TlsEntrance implements AutoCloseable {
   }
 
   /**
-   * Aborts all handshakes. The event loops must still be running to receive in-progress results.
+   * Aborts all handshakes. The event loops must still be running, because they receive the results
+   * of running handshake steps.
    */
   void stopHandshakes() {
     timer.close();

@@ -15,10 +15,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A TLS layer over any transport. It acts as the {@link Endpoint} of the socket and, after the
- * handshake, as the client's {@link Link}. Plaintext counts as sent only once its records are
+ * handshake, as the client's {@link Link}. Plaintext counts as sent only once its TLS records are
  * written to the socket.
  *
- * <p>Owned by: the connection's event loop; {@link #abort} and {@link #peerClock} any thread.
+ * <p>Owned by: the connection's event loop. Any thread may use {@link #abort} and {@link
+ * #peerClock}.
  */
 final class TlsLink implements Link, Endpoint {
   private static final Logger LOG = LoggerFactory.getLogger(TlsLink.class);
@@ -69,7 +70,8 @@ final class TlsLink implements Link, Endpoint {
       return;
     }
     if (inputEnded && progress == Progress.UNANSWERED) {
-      // The peer cannot complete the handshake, so the signature would be wasted.
+      // The peer has hung up and cannot complete the handshake, so do not spend CPU time on a
+      // signature.
       fail(HandshakeFailures.HUNG_UP);
       return;
     }
@@ -92,7 +94,7 @@ final class TlsLink implements Link, Endpoint {
     }
   }
 
-  /** Handshake thread. */
+  /** Runs one handshake step on a handshake thread, and posts the outcome to the event loop. */
   private void step(TlsBuffers.Buffer scratch) {
     Runnable next;
     try {

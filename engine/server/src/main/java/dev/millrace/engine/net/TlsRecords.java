@@ -18,12 +18,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * One connection's {@link SSLEngine}, with its undecrypted input records and unsent output records.
  *
- * <p>Owned by: the event loop. Between {@link #beginStep} and {@link #endStep} the handshake thread
- * owns it, and the loop may only call {@link #append} and {@link #inputBytes}.
+ * <p>Owned by: the event loop, except between {@link #beginStep} and {@link #endStep}. A handshake
+ * thread owns this object then, and the loop may only call {@link #append} and {@link #inputBytes}.
  */
 final class TlsRecords {
   /**
-   * The most plaintext encrypted at a time. The rest stays in replies, where limits count it (L7).
+   * Maximum plaintext encrypted at a time. The rest stays in the reply buffers, where it counts
+   * toward the output limits (law L7).
    */
   private static final int WINDOW_BYTES = 64 * 1024;
 
@@ -44,7 +45,7 @@ final class TlsRecords {
     this.buffers = buffers;
   }
 
-  /** Created by the first step, so that a waiting handshake costs little. */
+  /** Returns the engine, creating it on first use so that a queued handshake costs little. */
   private SSLEngine engine() {
     if (engine == null) {
       engine = engines.get();
@@ -76,16 +77,17 @@ final class TlsRecords {
   }
 
   /**
-   * Advances the handshake as far as the input allows. Handshake thread.
+   * Advances the handshake as far as the input allows. Runs on a handshake thread.
    *
-   * @param scratch a plaintext buffer, which the engine requires although it produces none yet
+   * @param scratch a plaintext buffer; the engine requires one even during the handshake
    * @return whether the handshake is complete
    */
   boolean step(Buffer scratch) throws SSLException {
     boolean progressed = false;
     while (true) {
-      // After any progress, first call the engine without input. BoringSSL reports the end of the
-      // handshake one call late, and would decrypt the client's first request in that call.
+      // After any progress, call the engine once without input. BoringSSL reports the end of the
+      // handshake one call late. Given input, that call would also decrypt the client's first
+      // request.
       SSLEngineResult result = unwrap(progressed ? 0 : stepEnd, scratch);
       if (result.getStatus() == Status.CLOSED) {
         throw new SSLException(HandshakeFailures.HUNG_UP);
@@ -107,7 +109,7 @@ final class TlsRecords {
     }
   }
 
-  /** Takes the records back from the handshake thread. */
+  /** Returns ownership of the buffers to the event loop after a handshake step. */
   void endStep() {
     compactInput();
     sent(0);
@@ -161,7 +163,8 @@ final class TlsRecords {
   }
 
   /**
-   * Runs the engine's tasks and wraps until it needs input or is done; returns the final status.
+   * Handles NEED_TASK and NEED_WRAP until the engine needs input or is done. Returns the final
+   * status.
    */
   private HandshakeStatus respond(HandshakeStatus asked) throws SSLException {
     HandshakeStatus status = asked;
@@ -192,7 +195,10 @@ final class TlsRecords {
     return result;
   }
 
-  /** Encrypts a window of the endpoint's unsent bytes; returns how many. */
+  /**
+   * Encrypts up to {@link #WINDOW_BYTES} of the endpoint's unsent bytes. Returns the number of
+   * bytes consumed.
+   */
   int encrypt(Endpoint from) throws SSLException {
     Spans spans = buffers.unencrypted;
     spans.clear();
@@ -206,7 +212,7 @@ final class TlsRecords {
         throw new SSLException("the TLS session is closed");
       }
       if (result.bytesConsumed() == 0) {
-        // The engine has a message of its own to send first, or waits for the peer's.
+        // The engine must first send or receive a TLS protocol message.
         break;
       }
       done += result.bytesConsumed();
@@ -214,7 +220,10 @@ final class TlsRecords {
     return done;
   }
 
-  /** Adds the alert that ends the session: the reason of a failure, or close_notify. */
+  /**
+   * Queues the TLS alert that ends the session: an error alert after a failure, otherwise
+   * close_notify.
+   */
   void sayGoodbye() {
     if (engine == null) {
       return;

@@ -16,7 +16,10 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The file of a Unix socket that this server has bound. It never removes another server's. */
+/**
+ * Manages the file of this server's Unix socket, taking care never to delete another server's
+ * socket file.
+ */
 final class UnixSocketFile {
   private static final PosixFilePermission[] PERMISSIONS = PosixFilePermission.values();
 
@@ -75,7 +78,10 @@ final class UnixSocketFile {
     Files.setPosixFilePermissions(path, set);
   }
 
-  /** Call it before the socket is closed: until then its inode number cannot be reused. */
+  /**
+   * Deletes the socket file if it still has our inode. Call before closing the socket, because the
+   * inode number can be reused after that.
+   */
   void deleteIfOurs() throws IOException {
     if (Objects.equals(inode, inodeAt(path))) {
       Files.deleteIfExists(path);

@@ -5,8 +5,8 @@ import dev.millrace.engine.protocol.ReplyBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection's unsent replies, as a chain of buffers. Small replies are merged, so that a
- * client that does not read uses little more memory than the size of its replies (L7).
+ * One connection's unsent replies, as a chain of buffers. Small replies are merged, so memory use
+ * stays close to the size of the replies even if the client does not read (law L7).
  *
  * <p>Owned by: the connection's event loop.
  */
@@ -15,7 +15,7 @@ final class Unsent {
   private @Nullable ReplyBuffer tail;
   private long sentOfHead;
 
-  /** Appends a chain. */
+  /** Appends a chain of reply buffers. */
   void add(ReplyBuffer first) {
     ReplyBuffer buffer = first;
     while (buffer != null) {

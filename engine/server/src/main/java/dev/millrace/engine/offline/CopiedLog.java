@@ -31,8 +31,10 @@ public final class CopiedLog {
   private CopiedLog() {}
 
   /**
-   * Adds the {@link StockBarrier} if it is needed. And because there is no ledger, a start would
-   * doubt a run of zeros in the last segment: an empty one after it shows that it was fsynced.
+   * Returns the manifest with two additions, where needed. The first is the {@link StockBarrier}.
+   * The second is an empty final segment, which proves that the previous segment was fsynced. A
+   * copied AOF has no checksum metadata, so startup would otherwise suspect a run of zeros in the
+   * last segment of being corrupt.
    */
   public static Manifest completed(SegmentStore store, Manifest listed) throws IOException {
     CopiedLog log = new CopiedLog();

@@ -11,12 +11,12 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Groups key names into glob patterns such as {@code user:*:cart}, with counters for each. Every
- * key counts in exactly one pattern, so the counters are exact.
+ * Groups key names into glob patterns such as {@code user:*:cart}, with counters for each pattern.
+ * Every key counts in exactly one pattern, so the counters are exact.
  *
- * <p>A name is a path in a trie, and each part includes the separator after it. A part becomes
- * {@code *} if it looks like an ID, or once its position has had too many different values.
- * Allocates only for a new node, of which there is a bounded number (L7).
+ * <p>A name is split after each separator, and its parts form a path in a trie. A part is replaced
+ * by {@code *} if it looks like an ID, or if too many different parts occur at that position. Only
+ * new trie nodes are allocated, and their number is bounded (law L7).
  *
  * <p>Owned by: one thread.
  */
@@ -31,7 +31,10 @@ public final class KeyPrefixes {
   private static final int NODES_MAX = 30_000;
   private static final boolean[] SEPARATORS = setOf(":|{}");
 
-  /** For names without the others. IDs contain these too, so the first ID ends such a pattern. */
+  /**
+   * Fallback separators, for names that contain none of {@link #SEPARATORS}. These characters also
+   * occur inside IDs, so the pattern ends at the first ID.
+   */
   private static final boolean[] WEAK_SEPARATORS = setOf("/._-#");
 
   private static final boolean[] GLOB = setOf("*?[\\");
@@ -49,10 +52,15 @@ public final class KeyPrefixes {
     long @Nullable [] sums;
     long visits;
 
-    /** Whether new words count as {@code *}. */
+    /**
+     * Whether this node had too many children, so that new name parts under it count as {@code *}.
+     */
     boolean folded;
 
-    /** Whether its children are last parts; its own sums are then those of a final {@code *}. */
+    /**
+     * Whether this node's children are the final parts of key names. If so, its own counters are
+     * for the pattern that ends in {@code *}.
+     */
     final boolean holdsEnds;
 
     Node(boolean holdsEnds) {
@@ -60,12 +68,19 @@ public final class KeyPrefixes {
     }
   }
 
-  /** Each pattern has so many counters. */
+  /**
+   * Creates an empty set of patterns.
+   *
+   * @param counters the number of counters per pattern
+   */
   public KeyPrefixes(int counters) {
     this.counters = counters;
   }
 
-  /** The counters of a key's pattern, to be added to before the next call. */
+  /**
+   * Returns the counters of the pattern that a key belongs to. The caller must update them before
+   * the next call.
+   */
   public long[] countersOf(long address, int length) {
     int kept = Math.min(length, NAME_BYTES_MAX);
     Memory.get(address, name, 0, kept);
@@ -75,8 +90,8 @@ public final class KeyPrefixes {
       node.visits++;
       int end = find(weak ? WEAK_SEPARATORS : SEPARATORS, from, kept);
       if (end == kept) {
-        // Last parts have a node of their own, so that user:ada and others do not fold
-        // user:stats:*.
+        // Keep final name parts under a separate node. Otherwise many keys like user:ada would
+        // collapse user:stats:* into user:*:*.
         Node ends = ends(node);
         Node last = kept == length ? word(ends, from, end, end) : null;
         return sumsOf(last != null ? last : ends);
@@ -94,7 +109,7 @@ public final class KeyPrefixes {
     return sumsOf(ends(node));
   }
 
-  /** The counters by pattern, which has one char per byte. */
+  /** Returns the counters of each pattern. The pattern strings hold one char per byte. */
   public Map<String, long[]> patterns() {
     Map<String, long[]> patterns = new TreeMap<>();
     collect(
@@ -113,13 +128,17 @@ public final class KeyPrefixes {
       if (child.sums != null) {
         target.accept(path + "*", child);
       }
-      // A last part names a kind of key only after an ID: user:7:cart, but not user:ada.
+      // Keep the final part only if an ID precedes it: user:7:cart becomes user:*:cart, but
+      // user:ada becomes user:*.
       child.children.forEach(
           (word, leaf) -> target.accept(path + (path.contains("*") ? text(word) : "*"), leaf));
     });
   }
 
-  /** The child for a part that is kept as it is; null if it counts as {@code *}. */
+  /**
+   * Returns the child node for a literal name part, or null if the part should be treated as {@code
+   * *}.
+   */
   private @Nullable Node word(Node node, int from, int end, int partEnd) {
     if (isId(from, end)) {
       return null;
@@ -136,7 +155,10 @@ public final class KeyPrefixes {
     return child(node, part);
   }
 
-  /** Words such as v2 and i18n are not IDs. One with a glob character cannot be in a pattern. */
+  /**
+   * Whether a name part looks like an ID; v2 and i18n do not. Parts with a glob character count as
+   * IDs, because a pattern cannot contain them literally.
+   */
   private boolean isId(int from, int end) {
     int digits = 0;
     for (int i = from; i < end; i++) {
@@ -164,7 +186,10 @@ public final class KeyPrefixes {
     return node.children.computeIfAbsent(ENDS, _ -> new Node(true));
   }
 
-  /** Merges a node's words into {@code *}, except busy ones that are prefixes of many keys. */
+  /**
+   * Merges a node's literal children into {@code *}, except for those that are prefixes of many
+   * keys.
+   */
   private void fold(Node node, long keptVisits) {
     node.folded = true;
     for (Map.Entry<ByteBuffer, Node> entry : Map.copyOf(node.children).entrySet()) {
@@ -207,7 +232,8 @@ public final class KeyPrefixes {
       add(from, sumsOf(into));
     }
     from.children.forEach((label, child) -> adopt(into, label, child));
-    // A word of one side may have counted as * on the other, so its own count would be too low.
+    // A name part may be literal in one subtree but counted under * in the other. Merge such parts
+    // into *, or their counts would be too low.
     if (from.folded || into.folded || into.children.size() > WORDS_MAX) {
       fold(into, Long.MAX_VALUE);
     }

@@ -19,9 +19,9 @@ public final class KeySelection {
   private final BitSet slots = new BitSet();
 
   /**
-   * A selection.
+   * Selects the keys that match the pattern or have one of the names.
    *
-   * @param pattern as for KEYS; null for none
+   * @param pattern a glob pattern, as for KEYS; null for none
    */
   public KeySelection(byte @Nullable [] pattern, List<byte[]> names) {
     this.pattern = pattern;
@@ -45,7 +45,7 @@ public final class KeySelection {
     return Arrays.equals(pattern, new byte[] {'*'});
   }
 
-  /** Tests names that are in native memory. Owned by: one thread. */
+  /** Matches off-heap key names against the selection. Owned by: one thread. */
   public final class Filter implements AutoCloseable {
     private final Region glob = new Region(pattern == null ? 1 : pattern.length + 1);
     private final Set<ByteBuffer> exact = new HashSet<>();

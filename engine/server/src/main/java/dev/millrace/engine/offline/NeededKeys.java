@@ -22,9 +22,10 @@ import java.util.TreeSet;
 
 /**
  * Finds the keys and commands that the selected keys depend on, so that restoring a few keys does
- * not load the dataset. A key depends on the other keys of each command that names it, such as the
- * source of a RENAME, up to that command. So the stream is read backwards, a part at a time. Names
- * count in every database, which covers MOVE, COPY and SWAPDB.
+ * not load the whole dataset. A multi-key command creates a dependency: for example, the target of
+ * a RENAME depends on all earlier writes to the source. Dependencies point back in time, so the
+ * replication stream is read backwards, one part at a time. Key names are matched in every
+ * database, which covers MOVE, COPY and SWAPDB.
  *
  * <p>Owned by: one thread.
  */
@@ -98,7 +99,10 @@ final class NeededKeys {
     }
   }
 
-  /** Includes scripts, because masters before Redis 7 can replicate them verbatim. */
+  /**
+   * Whether a command may access keys that it does not declare. Scripts count, because masters
+   * before Redis 7 can replicate them verbatim.
+   */
   private static boolean usesUndeclaredKeys(Command command, Request request) {
     if (command.fullName().equals("sort")) {
       for (int i = 2; i + 1 < request.argc(); i++) {
@@ -112,7 +116,7 @@ final class NeededKeys {
     return command.fullName().startsWith("eval") || command.fullName().startsWith("fcall");
   }
 
-  /** Whether a key's value at this offset matters. */
+  /** Whether restoring the selected keys requires this key's value at the given offset. */
   boolean isNeeded(long address, int length, long offset) {
     return offset <= allNeededUpTo
         || selected.matches(address, length)
@@ -125,7 +129,7 @@ final class NeededKeys {
     return skipped;
   }
 
-  /** Passes on only the needed commands of a part. */
+  /** Replays only the needed commands from one part of the replication stream. */
   void filter(long start, MemorySegment bytes, ReplayTarget target) throws IOException {
     try (Arena arena = Arena.ofShared()) {
       MemorySegment kept = arena.allocate(Math.min(bytes.byteSize(), 4L << 20));
@@ -157,7 +161,7 @@ final class NeededKeys {
 
   private boolean isNeeded(Request request, long offset) {
     if (request.command() instanceof Command command) {
-      // MULTI and EXEC are left out: the stream ends between two transactions.
+      // MULTI and EXEC can be dropped, because the replayed stream never ends inside a transaction.
       return ON_ALL.contains(command.fullName())
           || usesUndeclaredKeys(command, request)
           || KeyFinder.find(command.called(request), request, 0).stream()

@@ -20,13 +20,16 @@ import java.util.Queue;
 import java.util.Set;
 
 /**
- * Selected keys as they were at the end of a {@link PastStream}, rebuilt without a server. Only
- * they and the keys that they depend on are loaded, all outside the heap.
+ * Rebuilds selected keys as of an earlier point in time, by replaying a {@link PastStream} without
+ * a server. Only the selected keys and the keys that they depend on are loaded, all off-heap.
  *
  * <p>Owned by: one thread.
  */
 public final class PastKeys implements AutoCloseable {
-  /** A generous upper bound, because an AOF does not record its server's database count. */
+  /**
+   * The number of databases to create. It is generous, because an AOF does not record how many its
+   * server had.
+   */
   private static final String DATABASES = "1000";
 
   private static final int CHUNK_BYTES = 64 << 10;
@@ -56,27 +59,33 @@ public final class PastKeys implements AutoCloseable {
       return SlotHashing.slot(Entry.keyAddress(entry), Entry.keyLength(entry));
     }
 
-    /** Whether it is one of the {@link CopyMarks}, and not a client's key. */
+    /** Whether this is an internal bookkeeping key ({@link CopyMarks}) rather than user data. */
     public boolean isCopyMark() {
       return CopyMarks.isMark(Entry.keyAddress(entry), Entry.keyLength(entry));
     }
 
-    /** Whether a key of other {@link PastKeys} has a value that serializes to the same bytes. */
+    /**
+     * Whether both keys' values serialize to the same bytes. {@code other} must belong to a
+     * different {@link PastKeys}.
+     */
     public boolean hasSameValue(PastKey other) throws IOException {
       return payload().equals(other.payload());
     }
 
-    /** When it expires, in Unix milliseconds; 0 for never. */
+    /** The key's expiry time in Unix milliseconds, or 0 if it has none. */
     public long expireAtMillis() {
       return Entry.hasExpiry(entry) ? Entry.expireAt(entry) : 0;
     }
 
-    /** Whether its TTL has run out by that time. */
+    /** Whether the key has expired by the given Unix time. */
     public boolean isExpiredAt(long millis) {
       return Entry.hasExpiry(entry) && Entry.expireAt(entry) < millis;
     }
 
-    /** Writes its value as an argument of RESTORE, without copying it to the heap. */
+    /**
+     * Writes the key's value as the payload argument of RESTORE, without copying the whole value to
+     * the heap.
+     */
     public void writePayload(RequestWriter out) throws IOException {
       ByteBuffer payload = payload();
       out.beginArgument(payload.remaining());
@@ -88,7 +97,10 @@ public final class PastKeys implements AutoCloseable {
       out.endArgument();
     }
 
-    /** Valid until the next value of the same dataset is serialized. */
+    /**
+     * Serializes the value in DUMP format. The buffer is valid until another value of the same
+     * dataset is serialized.
+     */
     private ByteBuffer payload() throws IOException {
       Dataset dataset = past.dataset();
       if (!dataset.payload.encode(entry, types, true)) {
@@ -167,12 +179,15 @@ public final class PastKeys implements AutoCloseable {
     return !past.libraries().isEmpty();
   }
 
-  /** The unknown commands that were skipped because they name no needed key. */
+  /**
+   * The names of unknown commands that were skipped, because none of their arguments is a key
+   * needed for the rebuild.
+   */
   public Set<String> skippedCommands() {
     return skippedCommands;
   }
 
-  /** Whether a key of this name would be among the selected ones. */
+  /** Whether a key name matches the selection. */
   public boolean selects(byte[] name) {
     if (scratch.bytes() < name.length) {
       scratch = scratch.exchange(name.length);

@@ -5,14 +5,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** A base and the replication stream after it, in parts that hold whole commands. */
+/**
+ * A base snapshot and the replication stream that follows it. The stream is split into parts at
+ * command boundaries.
+ */
 public interface PastStream {
-  /** The base; null if the stream begins with an empty dataset. */
+  /** The base snapshot's RDB file, or null if the stream starts from an empty dataset. */
   @Nullable Path baseFile() throws IOException;
 
-  /** How many parts there are. */
+  /** The number of parts that the stream is split into. */
   int parts();
 
-  /** Passes the bytes of one part, unless it is empty. */
+  /** Passes one part of the stream to {@code target}. Does nothing if the part is empty. */
   void read(int part, ReplayTarget target) throws IOException;
 }

@@ -15,8 +15,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * Stops at the first command of an AOF that a server could not execute, without building the
- * dataset.
+ * Checks that a server could execute every command of an AOF, without building the dataset. Throws
+ * at the first unsupported command.
  *
  * <p>Owned by: one thread.
  */

@@ -32,7 +32,7 @@ public final class StreamKeys implements AutoCloseable {
   /** Receives the commands of a stream. */
   @FunctionalInterface
   public interface Visitor {
-    /** One command, which ends at offset {@code end}. */
+    /** Receives one command, which ends at replication offset {@code end}. */
     void visit(long end, Request request);
   }
 
@@ -62,13 +62,14 @@ public final class StreamKeys implements AutoCloseable {
     return commands.commands();
   }
 
-  /** Passes the index of each argument that is a key. */
+  /** Calls the visitor with the argument index of each key in the request. */
   public void forEachKey(Request request, IntConsumer visitor) {
     if (request.command() instanceof Command command) {
       KeyFinder.find(command.called(request), request, 0)
           .forEach(key -> visitor.accept(key.argument()));
     } else if (request.argc() > 1) {
-      // A later release's command, or a module's: its first argument is usually a key.
+      // An unknown command, from a newer release or a module. Assume that its first argument is a
+      // key.
       visitor.accept(1);
     }
   }

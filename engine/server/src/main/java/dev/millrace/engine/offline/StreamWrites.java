@@ -12,16 +12,19 @@ import java.util.Set;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Finds the writes in a part of the replication stream, and divides the bytes of each among the
- * keys that it changes. It allocates nothing per command, because a server runs it too, and needs
- * memory for the longest command.
+ * Finds the write commands in a range of the replication stream, and attributes each command's
+ * bytes to the keys that it changes. Nothing is allocated per command, because this also runs
+ * inside the server. Memory use depends on the longest command.
  *
  * <p>Owned by: one thread.
  */
 public final class StreamWrites implements AutoCloseable {
   public static final int UNKNOWN_DATABASE = -1;
 
-  /** They frame writes, or carry checksums and state for replicas. */
+  /**
+   * Commands that do not count as writes. They delimit transactions, or carry checksums and state
+   * for replicas.
+   */
   private static final Set<String> FRAMING = Set.of("multi", "exec", "ping", "replconf");
 
   private final StreamDecoder decoder;
@@ -31,22 +34,32 @@ public final class StreamWrites implements AutoCloseable {
   private long offset;
   private int database = UNKNOWN_DATABASE;
 
-  // A key's bytes reach up to the next key, so that each key of an MSET gets its own value.
+  // Each key is charged for the bytes up to the next key, so that each key of an MSET is charged
+  // for its own value.
   private int pendingKey;
   private long pendingAddress;
 
   /** Receives each write, and then its keys. */
   @FunctionalInterface
   public interface Visitor {
-    /** A write that ends at offset {@code end}; its database is unknown before the first SELECT. */
+    /**
+     * Receives a write command that ends at offset {@code end}. The database is unknown before the
+     * first SELECT.
+     */
     default void write(String command, int database, long end, int bytes) throws IOException {}
 
-    /** A key of that write, valid during the call, and its share of the bytes. */
+    /**
+     * Receives one key of the current write command, with its share of the command's bytes. The
+     * key's memory is valid only during the call.
+     */
     void key(long address, int length, long bytes);
   }
 
   /**
-   * Decodes from a command at offset {@code start}, and reports the writes from {@code from} on.
+   * Creates a decoder.
+   *
+   * @param start the offset of the first input byte, which must begin a command
+   * @param from the offset at which reporting begins
    */
   public StreamWrites(CommandTable commands, long start, long from, Visitor visitor) {
     this.decoder = new StreamDecoder(commands);
@@ -55,12 +68,12 @@ public final class StreamWrites implements AutoCloseable {
     this.visitor = visitor;
   }
 
-  /** Takes the next bytes, which may end anywhere. */
+  /** Decodes the next chunk, which may end in the middle of a command. */
   public void take(byte[] bytes, int length) throws IOException {
     decoder.take(bytes, 0, length, this::command);
   }
 
-  /** Where the last whole command ended. */
+  /** The end offset of the last complete command. */
   public long offset() {
     return offset;
   }
@@ -82,7 +95,8 @@ public final class StreamWrites implements AutoCloseable {
       if (command != null) {
         KeyFinder.forEachWritten(command.called(request), request, onKey);
       } else if (request.argc() > 1) {
-        // A later release's command, or a module's: its first argument is usually a key.
+        // An unknown command, from a newer release or a module. Assume that its first argument is a
+        // key.
         pendingKey = 1;
       }
       reportKey(request, request.wireAddress() + request.wireLength());

@@ -7,14 +7,14 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Counts writes and their bytes by {@link KeyPrefixes}.
+ * Counts writes and written bytes per key pattern; see {@link KeyPrefixes}.
  *
  * <p>Owned by: one thread.
  */
 public final class WritesByPrefix implements StreamWrites.Visitor {
   private final KeyPrefixes prefixes = new KeyPrefixes(2);
 
-  /** Exact figures; the name has one char per byte. */
+  /** The exact write and byte counts for one name. The name holds one char per byte. */
   public record Row(String name, long writes, long bytes) {}
 
   @Override
@@ -24,12 +24,17 @@ public final class WritesByPrefix implements StreamWrites.Visitor {
     counters[1] += bytes;
   }
 
-  /** As {@link #topOf}, for the prefixes. */
+  /** Returns the busiest key patterns; see {@link #topOf}. */
   public List<Row> top(int count) {
     return topOf(prefixes.patterns(), count);
   }
 
-  /** Of pairs of writes and bytes, those that are among the first by either; most writes first. */
+  /**
+   * Returns the union of the top {@code count} rows by writes and the top {@code count} rows by
+   * bytes, sorted by descending writes.
+   *
+   * @param pairs maps each name to its write count and byte count
+   */
   public static List<Row> topOf(Map<String, long[]> pairs, int count) {
     List<Row> rows = new ArrayList<>();
     pairs.forEach((name, pair) -> rows.add(new Row(name, pair[0], pair[1])));

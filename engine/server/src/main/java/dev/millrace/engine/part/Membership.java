@@ -13,18 +13,24 @@ public interface Membership {
   MessageRoute messages();
 
   /**
-   * Returns the handler, by full name, for a CLUSTER subcommand, READONLY, READWRITE, ASKING or a
-   * cluster-related DEBUG subcommand.
+   * Looks up a cluster command's handler by full name. Covers the CLUSTER subcommands, READONLY,
+   * READWRITE, ASKING and the cluster-related DEBUG subcommands.
    */
   CommandHandler handler(String command);
 
   /** The interface through which consensus sets this node's role in its shard. */
   ShardRole shardRole();
 
-  /** Keeps this node reachable for the others while a script is busy. Executor thread. */
+  /**
+   * Keeps this node responsive to other cluster nodes during a slow script. Runs on the executor
+   * thread.
+   */
   void serveDuringScript();
 
-  /** Hands this master's slots to a replica before a shutdown, and waits. Not on the executor. */
+  /**
+   * Fails over to a replica before this master shuts down, and waits for the result. Must not be
+   * called on the executor thread.
+   */
   void failOverBeforeShutdown() throws InterruptedException;
 
   /** The number of cluster bus connections. */

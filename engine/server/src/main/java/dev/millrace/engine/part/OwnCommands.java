@@ -20,33 +20,42 @@ public interface OwnCommands {
   /** Runs a command on the given database. */
   void run(int database, List<byte[]> command);
 
-  /** Runs a command that deletes keys now owned by another shard, labelled as slot migration. */
+  /**
+   * Runs a command that deletes keys now owned by another shard. The deletion is labelled as part
+   * of a slot migration.
+   */
   void removeMigrated(List<byte[]> command);
 
   /**
-   * Runs a read-only command that has no keys, also during loading, and returns its reply in RESP3.
-   * Statistics, MONITOR and the slow log do not see it.
+   * Runs a keyless read-only command and returns its RESP3 reply. Works even while the dataset is
+   * loading. The command does not appear in statistics, MONITOR or the slow log.
    */
   byte[] answer(List<byte[]> command);
 
   /**
-   * Runs another master's commands in order on database 0, labelled as slot migration. Only that
-   * master decides whether a key has expired. Stops at the first failure.
+   * Runs commands received from another master during a slot migration, in order, on database 0.
+   * Only the sending master decides whether a key has expired. Stops at the first failure.
    *
    * @param commands resolved by {@link #lookup}
    * @return the failed command and its error; null if all succeeded
    */
   @Nullable String runOfMaster(RequestBuffer commands, JsonDialect dialect);
 
-  /** The error that any client would get for the named command now; null if none, or unknown. */
+  /**
+   * Returns the error with which the server would currently reject the named command; null if the
+   * command is allowed or unknown.
+   */
   @Nullable String refusal(String command);
 
-  /** Makes a cluster node answer these requests itself, whatever the slot of their key. */
+  /**
+   * Makes a cluster node serve matching requests itself instead of redirecting them, regardless of
+   * their hash slot.
+   */
   void answerLocally(BiPredicate<Request, Command> requests);
 
   /** The full names of all commands that may change the dataset. */
   Set<String> writeCommands();
 
-  /** Resolves command names. Any thread. */
+  /** The lookup that resolves command names. May be used from any thread. */
   CommandLookup lookup();
 }

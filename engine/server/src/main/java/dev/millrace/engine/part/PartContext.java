@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The server's services that a {@link ServerPart} may use beyond the dataset.
+ * The server's services that a plugin ({@link ServerPart}) may use beyond the dataset.
  *
  * @param config the loaded configuration
  * @param clients this server's clients
@@ -24,15 +24,17 @@ import java.util.function.Supplier;
  * @param executor runs tasks on the executor thread
  * @param toServers the socket layer for connections to other servers
  * @param nodes the socket layers of the cluster bus
- * @param tls the TLS configuration, for sockets that a library opens; only if TLS is configured
+ * @param tls the TLS configuration, for sockets that a library opens; available only if TLS is
+ *     configured
  * @param file captures the current configuration for rewriting the config file
  * @param keyspace the keys
  * @param commands runs commands on behalf of the server
  * @param role whether this server is a master or a replica
  * @param replication the replication stream, its AOF and the replicas
- * @param replies the gate in which replies are held
+ * @param replies holds replies until the writes they depend on are durable or committed
  * @param clock the executor's clock
- * @param progress changes whenever the executor moves on to another command; any thread
+ * @param progress a value that changes whenever the executor starts another command; readable from
+ *     any thread
  * @param datasets creates a private dataset owned by the calling thread
  */
 public record PartContext(

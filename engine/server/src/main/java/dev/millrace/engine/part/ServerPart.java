@@ -15,11 +15,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server plugin. The server has no dependency on it: the plugin's module is on the class path and
- * lists its class in {@code META-INF/services}. Each instance belongs to one server, which calls
- * the methods in the order they are declared here.
+ * A server plugin. The server has no compile-time dependency on plugins; it finds them on the class
+ * path through {@code META-INF/services}. Each instance belongs to one server, which calls the
+ * methods in the order they are declared here.
  *
- * <p>Owned by: the starting thread, then the executor thread.
+ * <p>Owned by: the startup thread, then the executor thread.
  */
 public interface ServerPart {
   /** Whether the plugin applies to a server in this mode. */
@@ -56,8 +56,8 @@ public interface ServerPart {
   default void joinShard(ShardRole role) {}
 
   /**
-   * Called after {@link #settle}, once any existing AOF is open but before size and time retention
-   * is applied. The plugin must register now the data it needs retained.
+   * Called after {@link #settle}, once any existing AOF is open and before retention deletes old
+   * segments. A plugin that needs old AOF data must register that need here.
    */
   default void recovered() {}
 
@@ -67,8 +67,8 @@ public interface ServerPart {
   }
 
   /**
-   * The plugin's write commands, bound to a separate dataset in which an earlier state is rebuilt
-   * from the AOF.
+   * Returns the plugin's write commands, bound to a separate dataset. They are used to rebuild an
+   * earlier state by replaying the AOF.
    */
   default List<CommandGroup> commandsOn(SharedParts another) {
     return List.of();
@@ -88,24 +88,27 @@ public interface ServerPart {
     return List.of();
   }
 
-  /** Verifies a master before this server syncs with it. Any thread, after {@link #settle}. */
+  /**
+   * Returns a check that verifies a master before this server syncs with it. May be called from any
+   * thread, after {@link #settle}.
+   */
   default MasterCheck masterCheck() {
     return MasterCheck.NONE;
   }
 
-  /** The plugin's periodic jobs. No run starts after {@link #stop}. */
+  /** The plugin's periodic jobs. They are no longer started once {@link #stop} is called. */
   default List<Periodic> jobs() {
     return List.of();
   }
 
   /**
-   * The server begins to stop: ends the threads and sockets that could add to the replication
-   * stream or change the role. The executor is still running, so this must free nothing that a
-   * command, a job or a task uses. Called by the stopping thread.
+   * Called on the shutdown thread when the server begins to stop. The plugin must stop any threads
+   * and sockets that could write data or change the replication role. The executor is still
+   * running, so resources used by commands, jobs or tasks must not be freed yet.
    */
   default void stop() throws IOException {}
 
-  /** Frees memory and files. Called by the stopping thread, once the executor has ended. */
+  /** Frees memory and files. Called on the shutdown thread, after the executor has stopped. */
   default void close() throws IOException {}
 
   /** The plugin's INFO sections, which follow the server's own. */

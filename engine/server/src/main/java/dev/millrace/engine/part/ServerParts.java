@@ -77,7 +77,7 @@ public final class ServerParts implements PluginCommands {
     return null;
   }
 
-  /** Enables cluster redirections on the dispatcher if this is a cluster node, and returns it. */
+  /** Enables cluster redirections if this is a cluster node. Returns the same dispatcher. */
   public Dispatcher guided(Dispatcher dispatcher) {
     Membership place = membership();
     if (place != null) {
@@ -145,7 +145,7 @@ public final class ServerParts implements PluginCommands {
     return every;
   }
 
-  /** The checks of all plugins, one after the other. */
+  /** Returns a check that runs every plugin's {@link MasterCheck} in order. */
   public MasterCheck masterCheck() {
     return master -> {
       for (ServerPart part : all) {
@@ -154,7 +154,10 @@ public final class ServerParts implements PluginCommands {
     };
   }
 
-  /** The server's own periodic work, followed by that of the plugins until {@link #stop}. */
+  /**
+   * Returns the server's own periodic jobs, followed by the plugins' jobs. The plugins' jobs end at
+   * {@link #stop}.
+   */
   public List<Periodic> jobs(List<Periodic> own) {
     jobs = with(List.of(), ServerPart::jobs);
     List<Periodic> every = new ArrayList<>(own);
@@ -162,7 +165,7 @@ public final class ServerParts implements PluginCommands {
     return every;
   }
 
-  /** Whether any plugin has periodic work, after {@link #jobs}. */
+  /** Whether any plugin has periodic jobs. Valid after {@link #jobs} has been called. */
   public boolean hasJobs() {
     return !jobs.isEmpty();
   }

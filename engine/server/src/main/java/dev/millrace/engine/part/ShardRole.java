@@ -5,30 +5,33 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The cluster operations that consensus uses to make a shard's elected leader the master of its
- * slots and the other nodes its replicas. A call does nothing if the change is already made or not
- * yet possible, so the caller repeats it periodically.
+ * Lets the consensus plugin apply an election result to the cluster: the shard's leader becomes the
+ * master of the shard's slots, and the other nodes become replicas. A call does nothing if the
+ * change is already made or not yet possible, so the caller repeats it periodically.
  *
  * <p>Runs on: executor thread.
  */
 public interface ShardRole {
   /**
-   * This node leads its shard.
+   * Makes this node the master of its shard.
    *
-   * @param members the addresses of the in-sync replicas, as {@link ReplicaOf#text} writes them
+   * @param members the addresses of the in-sync replicas, in the format of {@link ReplicaOf#text}
    */
   void lead(Collection<String> members);
 
-  /** This node follows the leader that serves replicas at this address. */
+  /** Makes this node a replica of the leader with the given replication address. */
   void follow(ReplicaOf leader);
 
-  /** Encodes this node as one argument for its leader's {@link #invite} and {@link #isReplica}. */
+  /**
+   * Returns a string that identifies this node. The leader passes that string to {@link #invite}
+   * and {@link #isReplica}.
+   */
   String describe();
 
   /**
-   * Introduces a follower to this leader's cluster, if it knows no other node.
+   * Adds a follower to this leader's cluster, if the follower does not know any other node yet.
    *
-   * @param hosts names or addresses of its machine, the best first
+   * @param hosts the follower's host names or addresses, in order of preference
    */
   void invite(String follower, List<String> hosts);
 
@@ -42,6 +45,6 @@ public interface ShardRole {
    */
   String takeSlotsRead();
 
-  /** Whether this node owns all slots in a result of {@link #takeSlotsRead}. */
+  /** Whether this node owns all of the given slots, encoded as by {@link #takeSlotsRead}. */
   boolean owns(String slots);
 }

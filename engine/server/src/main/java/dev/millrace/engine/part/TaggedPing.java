@@ -7,9 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
- * One kind of plugin state that travels in the replication stream as the argument of a PING, which
- * stock replicas and AOF readers ignore (decision 0031). The argument begins with the kind's tag.
- * {@code Replication.ping} sends one.
+ * Replicates plugin state as the argument of a PING in the replication stream. Redis replicas and
+ * AOF readers ignore such a PING (decision 0031). The argument starts with a tag that identifies
+ * the kind of state. Use {@code Replication.ping} to send it.
  */
 public final class TaggedPing {
   private final byte[] tag;
@@ -19,8 +19,8 @@ public final class TaggedPing {
   }
 
   /**
-   * Wraps the handler of PING, for {@link ServerPart#around}. The receiver gets the PINGs of this
-   * kind that come from the master or the AOF, never those of a client.
+   * Wraps the PING handler, for {@link ServerPart#around}. The receiver gets each PING with this
+   * tag from the master or the AOF. PINGs from clients never reach it.
    */
   public CommandHandler around(CommandHandler ping, Consumer<Call> receiver) {
     return call -> {

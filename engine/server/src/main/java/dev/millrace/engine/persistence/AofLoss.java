@@ -1,15 +1,15 @@
 package dev.millrace.engine.persistence;
 
-/** Why the AOF of a server that has stopped may lack acknowledged writes. */
+/** The reasons why the AOF may be missing acknowledged writes after a shutdown. */
 public enum AofLoss {
-  /** The AOF is complete, or the server keeps none. */
+  /** The AOF is complete, or there is no AOF. */
   NONE,
-  /** A file that the next start needs is missing or corrupt. */
+  /** A file needed for the next startup is missing or corrupt. */
   MISSING_FILE,
   /** A write or fsync had failed permanently before the shutdown. */
   FAILED,
-  /** The last writes could not be written or fsynced during the stop. */
+  /** The last writes could not be written or fsynced during the shutdown. */
   UNWRITTEN_END,
-  /** The base that follows a promotion was not written. */
+  /** A promotion to master required a new base snapshot, which was not written. */
   NO_BASE_OF_PROMOTION
 }

@@ -5,10 +5,10 @@ import dev.millrace.engine.core.TimeIndex;
 import java.util.List;
 
 /**
- * Maps times to the stream offset received by then, with a resolution of {@value #GRAIN_MILLIS} ms,
- * or coarser for long histories. Arrival times are rounded up.
+ * Records when each part of the replication stream arrived. The resolution is {@value
+ * #GRAIN_MILLIS} ms, or coarser for long histories. Arrival times are rounded up.
  *
- * <p>L7: holds at most {@value #ENTRIES_MAX} entries; when full, every second entry is dropped.
+ * <p>Holds at most {@value #ENTRIES_MAX} entries (law L7); when full, every other entry is dropped.
  *
  * <p>Owned by: one thread.
  */
@@ -31,7 +31,8 @@ public final class ArrivalTimes {
   }
 
   /**
-   * Records that all data before {@code offset} arrived by {@code now}. Both are roughly monotonic.
+   * Records that all data before {@code offset} had arrived by {@code now}. Offsets and times
+   * should be roughly increasing across calls.
    */
   public void note(long offset, long now) {
     int last = marks.size() - 1;

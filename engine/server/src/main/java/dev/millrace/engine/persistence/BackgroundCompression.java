@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * With {@code aof-compression yes}, compresses older segments on a lowest-priority thread that
- * exists only while there is work.
+ * Compresses older AOF segments if {@code aof-compression} is on. The work runs on a
+ * lowest-priority thread, which exits when there is nothing to compress.
  *
  * <p>Owned by: executor thread. The compression thread reports its outcome through {@code state}.
  */
@@ -27,7 +27,7 @@ final class BackgroundCompression implements Periodic {
   private enum State {
     IDLE,
     RUNNING,
-    /** The last run left work behind: for lack of space, or after a failure. */
+    /** The last run stopped early, because of a failure or lack of disk space. */
     INTERRUPTED
   }
 
@@ -49,7 +49,7 @@ final class BackgroundCompression implements Periodic {
     this.rate = new RateLimit(environment, settings.aofCompressionRate::value);
   }
 
-  /** Once a second. */
+  /** Starts the compression thread if there is work for it. Called once a second. */
   @Override
   public void tick(long nowMillis) {
     if (state == State.INTERRUPTED) {
@@ -97,7 +97,7 @@ final class BackgroundCompression implements Periodic {
     return isClosed || !settings.aofCompression.value();
   }
 
-  /** Cancels the work under way without waiting for it. Any thread. */
+  /** Cancels any running compression without waiting for it. May be called from any thread. */
   void close() {
     isClosed = true;
   }

@@ -13,8 +13,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The single queue and retry timer for requests to write a base or replace the AOF. A request waits
- * until {@link LogKeeper} and the dataset allow it, and one base satisfies all queued requests.
+ * Queues and retries all requests to write a base snapshot or replace the AOF. A request waits
+ * until the state of the AOF ({@link LogKeeper}) and of the dataset allow it. One snapshot
+ * satisfies all queued requests.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,22 +23,25 @@ public final class BaseRequests implements Slice {
 
   private static final long RETRY_MILLIS = 2_000;
 
-  /** The reason for requesting a base or a new AOF. */
+  /** The reason for requesting a base snapshot or a new AOF. */
   public enum Cause {
-    /** An AOF for replicas, if there is no AOF. */
+    /** A replica has connected, and there is no AOF to serve it from. */
     FIRST_REPLICA,
-    /** An AOF for restarts, after {@code CONFIG SET appendonly yes}. */
+    /** {@code CONFIG SET appendonly yes} requires a persistent AOF. */
     APPENDONLY,
-    /** A renewal, because a promoted replica's dataset does not match its AOF. */
+    /** A promoted replica's dataset does not match its AOF, so the AOF must be recreated. */
     PROMOTION,
-    /** A renewal after an I/O error; an AOF in memory if only replicas need one. */
+    /**
+     * The AOF must be recreated after an I/O error. If only replicas need it, the new AOF is kept
+     * in memory.
+     */
     FAILURE,
     FIRST_BASE,
     REPAIR,
     GROWTH,
     /**
-     * {@code BGREWRITEAOF}, or a shutdown. Writes a standalone base if there is no AOF for
-     * restarts.
+     * Requested by {@code BGREWRITEAOF} or a shutdown. Without a persistent AOF, a standalone base
+     * snapshot is written.
      */
     COMMAND,
     FULL_SYNC
@@ -48,7 +52,7 @@ public final class BaseRequests implements Slice {
   /** Causes that the server triggers itself; they do not cancel the retry delay after a failure. */
   private static final Set<Cause> AUTOMATIC = EnumSet.range(Cause.FAILURE, Cause.GROWTH);
 
-  /** The dataset state that determines whether a base may start. */
+  /** The dataset state that determines whether a base snapshot may start. */
   record DatasetFacts(DatasetPosition position, ReplicaCondition condition, Loading loading) {}
 
   private final LogKeeper keeper;
@@ -65,9 +69,10 @@ public final class BaseRequests implements Slice {
   private long count;
 
   /**
-   * An empty queue.
+   * Creates an empty queue.
    *
-   * @param atRest where a base is written while no journal writes an AOF for restarts
+   * @param atRest opens the location for a standalone base snapshot, used when there is no
+   *     persistent AOF
    */
   BaseRequests(
       LogKeeper keeper,
@@ -97,13 +102,17 @@ public final class BaseRequests implements Slice {
   }
 
   /**
-   * Whether a request with this cause is queued. A request for a new AOF stays until that exists.
+   * Whether a request with this cause is queued. A request for a new AOF stays queued until the AOF
+   * has been created.
    */
   public boolean has(Cause cause) {
     return queue.contains(cause);
   }
 
-  /** Starts an AOF for replicas, immediately if possible, so that it captures all later writes. */
+  /**
+   * Creates an AOF that is used only to serve replicas. It starts immediately if possible, so that
+   * it captures all later writes.
+   */
   public void startForReplicas() {
     add(Cause.FIRST_REPLICA);
     if (keeper.state() == LogState.OFF && !isClosed) {
@@ -112,27 +121,35 @@ public final class BaseRequests implements Slice {
     }
   }
 
-  /** Starts a base for a full sync; returns false if it cannot start now and must be retried. */
+  /**
+   * Starts a base snapshot for a full sync. Returns false if it cannot start now; the caller must
+   * then retry.
+   */
   public boolean startForFullSync(long nowMillis) {
     add(Cause.FULL_SYNC);
     startBase(nowMillis);
     return !queue.remove(Cause.FULL_SYNC);
   }
 
-  /** Requests the renewal after a promotion; false if there is no AOF to renew. */
+  /**
+   * Requests that the AOF be recreated from the dataset after a promotion. Returns false if there
+   * is no AOF.
+   */
   public boolean promoted() {
     if (keeper.purpose() == Purpose.NONE) {
       return false;
     }
     add(Cause.PROMOTION);
-    // Writers wait for the renewal, which must not wait for a snapshot that may take minutes.
+    // Cancel any running snapshot. It could take minutes, and writes are blocked until the AOF is
+    // recreated.
     snapshots.cancel();
     keeper.detach("the promoted dataset is not what it holds");
     return true;
   }
 
   /**
-   * Cancels a promotion's renewal on becoming a replica: the master's dataset will start the AOF.
+   * Called when this server becomes a replica again. Cancels the AOF rewrite requested by {@link
+   * #promoted}, because the full sync will create a new AOF.
    */
   public void demoted() {
     if (queue.remove(Cause.PROMOTION) && keeper.state() == LogState.RENEWING) {
@@ -140,13 +157,16 @@ public final class BaseRequests implements Slice {
     }
   }
 
-  /** Withdraws the requests of {@code appendonly yes}; returns whether a base was cancelled. */
+  /**
+   * Called when {@code appendonly} is turned off. Drops the requests for a persistent AOF, and
+   * returns whether a running base snapshot was cancelled.
+   */
   boolean appendonlyOff() {
     queue.removeAll(EnumSet.of(Cause.APPENDONLY, Cause.FIRST_BASE, Cause.COMMAND));
     return bases.giveUp();
   }
 
-  /** Called at shutdown: no further AOF or base is started. */
+  /** Called at shutdown, so that no further AOF or base snapshot is started. */
   void close() {
     isClosed = true;
   }
@@ -156,18 +176,19 @@ public final class BaseRequests implements Slice {
     return has(Cause.APPENDONLY);
   }
 
-  /** Whether a base was requested and has not begun. */
+  /** Whether a base snapshot was requested and has not started yet. */
   boolean isBaseQueued() {
     return FOR_BASE.stream().anyMatch(queue::contains);
   }
 
-  /** Whether a base is queued or being written. */
+  /** Whether a base snapshot is queued or being written. */
   boolean isBasePending() {
     return isBaseQueued() || bases.isUnderWay();
   }
 
   /**
-   * Whether a queued base can start, at the latest when a delayed replica reaches a segment end.
+   * Whether a queued base snapshot is ready to start. A delayed replica may still have to reach a
+   * segment boundary first.
    */
   public boolean isBaseDue() {
     if (queue.isEmpty() || isClosed || !isBaseQueued() || !bases.canBegin()) {
@@ -176,14 +197,14 @@ public final class BaseRequests implements Slice {
     return has(Cause.COMMAND) || has(Cause.FULL_SYNC) || mayAddAutomatic();
   }
 
-  /** Whether the server may start a base automatically. */
+  /** Whether the server may start a base snapshot automatically. */
   boolean mayAddAutomatic() {
     return disk.isWriting()
         && !dataset.loading.isUnderWay()
         && retry.isOver(monotonicMillis.getAsLong());
   }
 
-  /** The number of bases started for reasons other than a full sync. */
+  /** The number of base snapshots started for reasons other than a full sync. */
   long count() {
     return count;
   }
@@ -229,7 +250,8 @@ public final class BaseRequests implements Slice {
 
   private void replaceLog(boolean mayRetry) {
     if (has(Cause.FAILURE) && !keeper.isNeededByClients()) {
-      // Otherwise writers would soon stall on a disk that only replicas need.
+      // Only replicas need this AOF, so move it to memory. Otherwise the failing disk would soon
+      // stall client writes.
       if (mayRetry || !disk.require().isInMemory()) {
         maker.start(Purpose.REPLICAS, "its disk is failing", this::ended);
       }
@@ -242,7 +264,10 @@ public final class BaseRequests implements Slice {
     }
   }
 
-  /** Not on a delayed replica, whose dataset lacks the writes received but not yet applied. */
+  /**
+   * Whether a failed AOF may be recreated from the dataset. A delayed replica must not do that,
+   * because it would lose the writes that it has not applied yet.
+   */
   private boolean mayRenewFailed() {
     return keeper.state() == LogState.FAILED && dataset.position.isAtEnd();
   }
@@ -254,12 +279,17 @@ public final class BaseRequests implements Slice {
     ended(result != Result.FAILED);
   }
 
-  /** The retry delay also follows a success, because the next journal may fail immediately. */
+  /**
+   * Called after an attempt to recreate a failed AOF. The retry delay applies even after a success,
+   * because the new AOF may fail again immediately.
+   */
   private void recoveryEnded(Result result) {
     ended(result != Result.FAILED && has(Cause.PROMOTION));
   }
 
-  /** Whether the newly written AOF belongs to a different history than the dataset. */
+  /**
+   * Whether another promotion changed the replication history while the new AOF was being written.
+   */
   private boolean isPromotedAgain() {
     return dataset.position.history().validUpTo(disk.require().history().id()) < 0;
   }
@@ -274,7 +304,8 @@ public final class BaseRequests implements Slice {
     if (goesOnAtOnce) {
       retry.cancel();
       long nowMillis = disk.environment().currentTimeMillis();
-      // At once, so that INFO never shows a pause between a new AOF and its first base.
+      // Continue immediately, so that INFO shows no idle gap between creating an AOF and writing
+      // its first base snapshot.
       boolean _ = run(nowMillis);
       startBase(nowMillis);
     } else {
@@ -282,7 +313,7 @@ public final class BaseRequests implements Slice {
     }
   }
 
-  /** Begins the base that is queued, if it may begin. */
+  /** Starts the queued base snapshot, if the current state allows it. */
   void startBase(long nowMillis) {
     if (!isBaseDue() || !dataset.position.mayTakeBase()) {
       return;
@@ -309,7 +340,8 @@ public final class BaseRequests implements Slice {
 
     @Override
     public void failed(String reason) {
-      // A promotion cancels the base, and writers wait for its renewal.
+      // Skip the retry delay if a promotion cancelled the snapshot, because writes are blocked
+      // until the AOF is recreated.
       if (!has(Cause.PROMOTION)) {
         retry.start(monotonicMillis.getAsLong());
       }

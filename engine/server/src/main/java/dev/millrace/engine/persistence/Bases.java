@@ -27,15 +27,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes bases: snapshots of the dataset at one stream offset, from which restarts and full syncs
- * begin.
+ * Writes base snapshots ("bases"): RDB files of the dataset at one replication offset. Restarts and
+ * full syncs begin from a base. The steps are:
  *
  * <pre>
- * 1. roll the segment at offset X, so that the next one starts there with SELECT
- * 2. pin the AOF at X, before the snapshot starts (L4)
+ * 1. end the segment at offset X, so that the next segment starts there with SELECT
+ * 2. pin the AOF at X against retention, before the snapshot starts (law L4)
  * 3. start the snapshot of the dataset exactly at X
- * 4. the snapshot thread writes a temporary file, which the AOF adopts; after an earlier
- *    crash, the previous base and its segments remain valid
+ * 4. the snapshot thread writes a temporary file and adds it to the AOF; if the server
+ *    crashes before that, the previous base and its segments remain valid
  * 5. release the pin
  * </pre>
  *
@@ -44,25 +44,26 @@ import org.slf4j.LoggerFactory;
 public final class Bases {
   private static final Logger LOG = LoggerFactory.getLogger(Bases.class);
 
-  /** Returned by {@link #databaseAt} for an unknown base. */
+  /** Returned by {@link #databaseAt} if the selected database is not known. */
   public static final int UNKNOWN_DATABASE = -1;
 
-  /** Notified of a base's progress, on the executor thread. */
+  /** Notified of a base snapshot's progress, on the executor thread. */
   public interface Listener {
-    /** Reports the base's offset, immediately when the base is started or joined. */
+    /** Reports the snapshot's replication offset. Called as soon as the listener is registered. */
     default void cut(long offset) {}
 
     /**
-     * Whether a replica is waiting for the base, so that {@code appendonly no} must not cancel it.
+     * Whether a replica is waiting for the snapshot. If so, {@code appendonly no} must not cancel
+     * it.
      */
     default boolean isForReplica() {
       return false;
     }
 
-    /** The base is complete and part of the AOF. */
+    /** Called when the base snapshot is complete and part of the AOF. */
     void adopted(BaseInfo base);
 
-    /** The base could not be written; the previous base remains valid. */
+    /** Called if the base snapshot could not be written. The previous one remains valid. */
     void failed(String reason);
   }
 
@@ -83,11 +84,11 @@ public final class Bases {
   private long lastDurationMillis = -1;
 
   /**
-   * Creates the base writer.
+   * Creates the writer of base snapshots.
    *
-   * @param logAllows whether the state of the AOF allows a base
-   * @param cut rolls the segment at the dataset's offset and returns that offset
-   * @param header supplies the RDB header for a base at an offset
+   * @param logAllows whether the state of the AOF allows a snapshot
+   * @param cut ends the current segment at the dataset's offset and returns that offset
+   * @param header supplies the RDB header for a snapshot at an offset
    */
   public Bases(
       Snapshots snapshots,
@@ -100,71 +101,76 @@ public final class Bases {
     this.header = header;
   }
 
-  /** Whether a base can begin. */
+  /** Whether a base snapshot can start now. */
   boolean canBegin() {
     return !snapshots.isRunning() && logAllows.getAsBoolean();
   }
 
-  /** True while a base is being written that others may {@link #join}. */
+  /**
+   * Whether a base snapshot is being written for the live AOF, so that listeners may {@link #join}
+   * it.
+   */
   public boolean isTaking() {
     return isUnderWay() && !standalone;
   }
 
-  /** True while any base is being written, including a {@link #takeApart standalone} one. */
+  /** Whether any base snapshot is being written, including a {@link #takeApart standalone} one. */
   public boolean isUnderWay() {
     return taking && !cancelled;
   }
 
-  /** The offset of the most recently started base, which may still be incomplete. */
+  /** The offset of the most recently started base snapshot, which may still be incomplete. */
   public long cutOffset() {
     return cutOffset;
   }
 
   /**
-   * The AOF's growth while its newest base was written; 0 if this process did not write that base.
+   * Bytes appended to the AOF while its newest base snapshot was being written; 0 if this process
+   * did not write that snapshot.
    */
   long bytesDuringNewest(SegmentedLog log) {
     List<BaseInfo> all = log.bases();
     return !all.isEmpty() && all.getFirst().equals(lastAdopted) ? bytesDuringLast : 0;
   }
 
-  /** True when the last base could not be written. */
+  /** Whether the last base snapshot failed. */
   public boolean lastFailed() {
     return failuresInARow > 0;
   }
 
-  /** The number of consecutive failed bases. */
+  /** The number of consecutive failed base snapshots. */
   long failuresInARow() {
     return failuresInARow;
   }
 
-  /** The duration of the last base, or -1. */
+  /** How long the last base snapshot took, or -1. */
   public long lastDurationMillis() {
     return lastDurationMillis;
   }
 
-  /** The start time of the base in progress, in Unix milliseconds. */
+  /** The start time of the running base snapshot, in Unix milliseconds. */
   public long startedMillis() {
     return startedMillis;
   }
 
   /**
-   * The database selected in the stream at a base's offset. Known only for the last base taken
-   * since startup; for others it is only in the file, and the result is {@link #UNKNOWN_DATABASE}.
+   * Returns the database selected in the replication stream at a base snapshot's offset. Only the
+   * latest snapshot taken since startup is remembered. For others, the result is {@link
+   * #UNKNOWN_DATABASE} and the caller must read the RDB file.
    */
   public int databaseAt(long offset) {
     RdbHeader.ReplicationPoint point = lastPoint;
     return point != null && point.offset() == offset ? point.selectedDatabase() : UNKNOWN_DATABASE;
   }
 
-  /** Adds a listener to the base in progress. */
+  /** Adds a listener to the running base snapshot. */
   public void join(Listener listener) {
     assert isTaking();
     listeners.add(listener);
     listener.cut(cutOffset);
   }
 
-  /** Starts a base. Requires {@link #canBegin}. */
+  /** Starts a base snapshot. Requires {@link #canBegin}. */
   void take(SegmentedLog log, Listener listener, long nowMillis) {
     long offset = begin(nowMillis, false);
     Pin pin = log.pin(offset);
@@ -184,8 +190,8 @@ public final class Bases {
   }
 
   /**
-   * Writes the dataset as a standalone AOF with a single base, in a directory that no journal is
-   * writing to. Requires {@link #canBegin}.
+   * Writes the dataset as a standalone AOF that consists of one base snapshot. The target directory
+   * must not hold the live AOF. Requires {@link #canBegin}.
    */
   public void takeApart(LogOfOneBase.Opening place, ReplicationHistory history, long nowMillis) {
     long offset = begin(nowMillis, true);
@@ -193,7 +199,9 @@ public final class Bases {
     snapshots.start(log, fileAt(offset), header.apply(offset), log::complete, this::ended);
   }
 
-  /** Whether a base is likely to fit on the volume, counting space that retention can free. */
+  /**
+   * Whether a base snapshot is likely to fit on the disk, counting space that retention can free.
+   */
   public boolean isLikelyToFit(SegmentedLog log) {
     return expectedBytes(log, log.writtenOffset()) < log.roomBytes();
   }
@@ -214,7 +222,10 @@ public final class Bases {
     return Objects.requireNonNull(says.replication()).selectedDatabase();
   }
 
-  /** The bytes a restart would read up to {@code offset}: the newest base and later segments. */
+  /**
+   * The bytes a restart would read up to {@code offset}: the newest base snapshot and the segments
+   * after it.
+   */
   private static long bytesToRead(SegmentedLog log, long offset) {
     List<BaseInfo> all = log.bases();
     return all.isEmpty()
@@ -237,9 +248,9 @@ public final class Bases {
   }
 
   /**
-   * Cancels the base in progress, unless a replica is waiting for it.
+   * Cancels the running base snapshot, unless a replica is waiting for it.
    *
-   * @return whether a base was cancelled; it ends asynchronously
+   * @return whether a snapshot was cancelled; it ends asynchronously
    */
   public boolean giveUp() {
     if (!isUnderWay() || listeners.stream().anyMatch(Listener::isForReplica)) {
@@ -299,12 +310,15 @@ public final class Bases {
     return failure == null ? "the snapshot was cancelled" : String.valueOf(failure.getMessage());
   }
 
-  /** An empty RDB at an offset, for a replica that wants only the stream. */
+  /**
+   * Creates an empty RDB labelled with the offset, for a replica that wants only the replication
+   * stream.
+   */
   public byte[] ofNoKeys(long offset) {
     return withoutKeys(offset, List.of());
   }
 
-  /** An RDB at an offset with the function libraries and no keys. */
+  /** Creates an RDB labelled with the offset that holds the function libraries but no keys. */
   public byte[] ofFunctions(long offset) {
     return withoutKeys(offset, snapshots.libraries());
   }

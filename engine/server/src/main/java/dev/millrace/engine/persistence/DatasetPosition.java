@@ -8,21 +8,24 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dataset's replication history and offset. The offset is the end of the stream, except on a
- * delayed replica.
+ * The dataset's replication history and offset. The offset is normally the end of the replication
+ * stream; on a delayed replica it lags behind.
  *
  * <p>Owned by: executor thread.
  */
 public final class DatasetPosition {
   /** How far a delayed replica has applied its stream. */
   public interface Applied {
-    /** The offset after the last unit that was applied. */
+    /** The end offset of the last applied command or transaction. */
     long appliedOffset();
 
     /** The database selected in the stream at the applied offset. */
     int appliedDatabase();
 
-    /** Whether a segment ends, or can end, at the applied offset. */
+    /**
+     * Whether the applied offset is at an AOF segment boundary, or at the end of the stream, where
+     * a new segment can start.
+     */
     boolean isAtSegmentEnd();
   }
 
@@ -59,12 +62,15 @@ public final class DatasetPosition {
     return delayed == null ? stream.databaseAtEnd() : delayed.appliedDatabase();
   }
 
-  /** Takes the dataset's offset from {@code applied}, or from the end of the stream if null. */
+  /**
+   * Makes the dataset's offset follow a delayed replica's progress. Pass null to follow the end of
+   * the replication stream again.
+   */
   public void trail(@Nullable Applied applied) {
     delayed = applied;
   }
 
-  /** Whether the stream is applied later than it is appended. */
+  /** Whether this is a delayed replica ({@code repl-apply-delay}). */
   boolean isDelayed() {
     return delayed != null;
   }
@@ -74,12 +80,18 @@ public final class DatasetPosition {
     return mayBeSaved() && !isDelayed();
   }
 
-  /** Whether {@link #offset} describes the dataset, so that a saved file may name it. */
+  /**
+   * Whether the dataset matches {@link #offset}, so that a snapshot may be labelled with that
+   * offset.
+   */
   boolean mayBeSaved() {
     return condition.mayBeSaved();
   }
 
-  /** Whether a base may be taken here: the dataset matches the stream, and a segment can end. */
+  /**
+   * Whether a base snapshot may be taken now. The dataset must match its offset, and an AOF segment
+   * must be able to end there.
+   */
   public boolean mayTakeBase() {
     return mayBeSaved() && (delayed == null || delayed.isAtSegmentEnd());
   }

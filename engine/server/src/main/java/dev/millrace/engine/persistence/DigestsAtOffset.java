@@ -23,11 +23,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes digests of the dataset at future replication offsets. Two nodes of one history return
- * the same digest for the same offset unless their data differs.
+ * Computes a digest of the dataset when it reaches a requested replication offset. A master and its
+ * replicas return the same digest for the same offset, unless their data differs.
  *
- * <p>L6: a normal snapshot is taken right after the unit that reaches the offset; the snapshot
- * thread reads it back and computes the digest.
+ * <p>A normal snapshot starts right after the command or transaction that reaches the offset. The
+ * snapshot thread reads it back and computes the digest, so the executor never waits (law L6).
  *
  * <p>Owned by: executor thread.
  */
@@ -47,7 +47,8 @@ public final class DigestsAtOffset {
   /** Receives the result of a request. */
   public interface Listener {
     /**
-     * Delivers the digest. {@code offset} is the first unit boundary at or after the requested one.
+     * Delivers the digest. {@code offset} is the first command or transaction boundary at or after
+     * the requested offset.
      */
     void taken(long offset, RdbDigest digest);
 
@@ -91,10 +92,10 @@ public final class DigestsAtOffset {
    * Requests a digest.
    *
    * @param offset at or after the dataset's current offset
-   * @param part a part of the digest whose keys should also be listed; -1 for none
+   * @param part the digest partition whose keys should also be listed; -1 for none
    */
   public void request(long offset, int part, Listener listener) {
-    // L7: bounds the queue by the number of clients.
+    // Dropping abandoned requests limits the queue to one per client (law L7).
     removeAbandoned();
     waiting.add(new Wanted(offset, part, listener));
     next = Math.min(next, offset);
@@ -105,7 +106,10 @@ public final class DigestsAtOffset {
     next = waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().offset();
   }
 
-  /** Starts the digests whose offset is reached. Call between units, after effects are appended. */
+  /**
+   * Starts the digests whose offset has been reached. Call after each command or transaction, once
+   * its writes are in the replication stream.
+   */
   public void look() {
     if (next != Long.MAX_VALUE && datasetOffset.getAsLong() >= next) {
       take();

@@ -19,14 +19,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the AOF and its journal, and consumes the stream ring. With {@code appendonly no} there is
- * no AOF until the first replica needs one; the ring runs either way.
+ * Holds the current AOF and its writer ({@link Journal}), and forwards replication stream events
+ * from the ring buffer to that writer. With {@code appendonly no}, there is no AOF until the first
+ * replica needs one; the events are consumed regardless.
  *
- * <p>Threads: {@link #open} the thread that starts the AOF; the handler methods the journal thread;
- * other methods any thread.
+ * <p>Threads: the thread that starts the AOF calls {@link #open}. The event handler methods run on
+ * the journal thread. Any thread may call the other methods.
  */
 public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
-  /** Without a running journal, the thread only has to keep the ring from filling up. */
+  /**
+   * How long the journal thread sleeps while no AOF is being written. It then only has to keep the
+   * event ring from filling up.
+   */
   private static final long IDLE_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final Environment environment;
@@ -49,7 +53,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   private @Nullable Pace pace;
   private long writingNapNanos;
 
-  /** No AOF yet; {@code durableListener} is notified after each fsync. */
+  /** Creates the holder without an AOF. {@code durableListener} is notified after each fsync. */
   public DiskLog(Environment environment, Backlog backlog, DurableListener durableListener) {
     this.environment = environment;
     this.backlog = backlog;
@@ -57,7 +61,8 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Sets whether the listener is also notified after each write, because a client waits for that.
+   * Sets whether the {@link DurableListener} is notified after each write as well as each fsync.
+   * Needed while a client waits for an AOF write.
    */
   void notifyOfWrites(boolean wanted) {
     writesAwaited = wanted;
@@ -68,7 +73,10 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     afterWrite = task;
   }
 
-  /** Sets the journal thread's pacer and how long it sleeps between writes. */
+  /**
+   * Sets the {@link Pace} that controls the journal thread's sleep, and the sleep time between AOF
+   * writes.
+   */
   synchronized void pacedBy(Pace threadPace, long napNanos) {
     pace = threadPace;
     writingNapNanos = napNanos;
@@ -88,8 +96,8 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Starts a journal at the end of {@code opened}. The backlog must still hold that offset, and any
-   * previous AOF must have ended there.
+   * Starts appending to the given AOF. The in-memory backlog must still contain that AOF's end
+   * offset, and any previous AOF must have ended at that offset.
    *
    * @throws IOException if the segment cannot be opened
    */
@@ -105,29 +113,40 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     adjustPace();
   }
 
-  /** Sets the replication IDs that a new journal records first, in case it missed their event. */
+  /**
+   * Sets the replication IDs that the next {@link Journal} records first, in case it starts too
+   * late to see the ID change event.
+   */
   void historyOfNextJournal(@Nullable ReplicationHistory history) {
     historyOfNextJournal = history;
   }
 
-  /** Records that a stock server would apply the segment at this offset to the wrong database. */
+  /**
+   * Records that Redis, if it loaded this AOF, would apply the segment at this offset to the wrong
+   * database.
+   */
   void misreadAt(long segment) {
     misread = segment;
   }
 
-  /** Clears {@link #misreadAt} when the stream restarts at another position. */
+  /**
+   * Clears the offset recorded by {@link #misreadAt}. Called when the replication stream restarts
+   * at a different offset.
+   */
   void forgetMisread() {
     misread = Manifest.NOT_MISREAD;
   }
 
-  /** Whether a stock server would apply a segment after the newest base to the wrong database. */
+  /**
+   * Whether Redis, if it loaded this AOF, would apply one of its segments to the wrong database.
+   */
   boolean isMisread() {
     List<BaseInfo> bases = require().bases();
     return Math.max(misread, require().stockBarrier().misread())
         >= (bases.isEmpty() ? 0 : bases.getFirst().offset());
   }
 
-  /** Whether a journal is running and not blocked by an error. */
+  /** Whether the AOF writer is running and not blocked by an error. */
   public boolean isWriting() {
     return state() == JournalState.RUNNING;
   }
@@ -137,7 +156,10 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     return journal != null;
   }
 
-  /** The newest journal, used as the target of a STOP event; null if there is none. */
+  /**
+   * The most recent AOF writer, or null if there is none. A STOP event uses it to name the writer
+   * to stop.
+   */
   public @Nullable Journal journal() {
     return journal;
   }
@@ -160,14 +182,17 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     return open;
   }
 
-  /** Length of the newest base; 0 when there is none. */
+  /** Size of the newest base snapshot, or 0 if there is none. */
   public long baseBytes() {
     SegmentedLog open = log;
     List<BaseInfo> bases = open == null ? List.of() : open.bases();
     return bases.isEmpty() ? 0 : bases.getFirst().bytes();
   }
 
-  /** The bytes a restart would read to reach {@code end}: the newest base and later segments. */
+  /**
+   * The bytes a restart would read to reach {@code end}: the newest base snapshot and the segments
+   * after it.
+   */
   public long bytesToRead(long end) {
     SegmentedLog open = log;
     if (open == null) {
@@ -179,7 +204,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
         : bases.getFirst().bytes() + end - bases.getFirst().offset();
   }
 
-  /** The state of the newest journal; STOPPED while there has been none. */
+  /** The state of the most recent AOF writer; STOPPED if none was ever started. */
   public JournalState state() {
     Journal writer = journal;
     return writer == null ? JournalState.STOPPED : writer.state();
@@ -191,7 +216,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     return open == null ? Long.MAX_VALUE : open.durableOffset();
   }
 
-  /** Makes a journal that is waiting for disk space stop. Any thread. */
+  /** Stops the AOF writer if it is waiting for disk space. May be called from any thread. */
   public void giveUp() {
     Journal writer = journal;
     if (writer != null) {
@@ -213,7 +238,10 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
   }
 
-  /** Returns the journal after passing on the metadata it must persist first. Journal thread. */
+  /**
+   * Returns the current AOF writer, after giving it any pending metadata to persist. Journal thread
+   * only.
+   */
   private @Nullable Journal prepared() {
     Journal writer = journal;
     if (writer == null || writer.state().isOver()) {
@@ -252,7 +280,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
   }
 
-  /** Closes the ledger. Call after the ring has stopped. */
+  /** Closes the AOF's metadata store (the ledger). Call after the event ring has stopped. */
   @Override
   public void close() throws IOException {
     SegmentedLog open = log;

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 /** Translates the persistence directives into AOF options. */
 public final class DiskLogSettings {
   /**
-   * Keeps the newest base, and the previous one if it fits in {@code aof-retention-size}: a server
-   * that is ahead of its new master may have to roll back to before a recent base.
+   * Number of base snapshots to keep. The older one is kept only if it fits in {@code
+   * aof-retention-size}. It lets a server roll back past its newest snapshot after a failover.
    */
   private static final int BASES_KEPT = 2;
 

@@ -6,17 +6,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when writers wait for the disk, and counts how often and how long they do.
+ * Decides when to stall client writes because the disk is behind, and counts the stalls and their
+ * duration.
  *
- * <p>A write is acknowledged before the journal has passed it to the kernel, so a crash of the
- * process loses what the journal has not written yet. Writers wait as soon as the oldest such write
- * is {@value #UNWRITTEN_MILLIS_MAX} ms old, which bounds that loss whatever the disk does (decision
- * 0027).
+ * <p>A write is acknowledged before it is written to the AOF, so a process crash can lose recent
+ * writes. New writes stall once the oldest unwritten one is {@value #UNWRITTEN_MILLIS_MAX} ms old.
+ * That limits the loss however slow the disk is (decision 0027).
  *
  * <p>Owned by: executor thread.
  */
 final class DiskPressure implements BackPressure {
-  /** The guarantee is 10 ms; the margin covers a round that starts just below this limit. */
+  /**
+   * Age of the oldest unwritten AOF data at which client writes stall. A crash may lose at most 10
+   * ms of writes; the margin allows for one more executor loop iteration.
+   */
   static final long UNWRITTEN_MILLIS_MAX = 8;
 
   private static final long UNWRITTEN_NANOS_MAX =
@@ -24,11 +27,14 @@ final class DiskPressure implements BackPressure {
   private static final long GRAIN_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final int MARKS = 32;
 
-  /** The stream, and how far the disk is behind it. */
+  /** Reports how far AOF writes lag behind the replication stream. */
   interface Progress {
     long appendedOffset();
 
-    /** The offset that survives a process crash; the maximum offset if waiting would not help. */
+    /**
+     * The offset up to which writes survive a process crash; {@code Long.MAX_VALUE} if a restart
+     * would not load the AOF anyway.
+     */
     long writtenOffset();
 
     /** Whether the disk is full or has failed. Writes are then rejected instead of stalled. */
@@ -36,10 +42,15 @@ final class DiskPressure implements BackPressure {
       return false;
     }
 
-    /** Whether the backlog, and the snapshot under way, can take more. */
+    /**
+     * Whether the replication backlog and any running snapshot have buffer space for more writes.
+     */
     boolean hasRoom();
 
-    /** While true, the journal writes immediately and wakes the executor after each write. */
+    /**
+     * Sets whether clients are waiting for the disk. If so, the AOF is written without delay, and
+     * the executor is woken after each write.
+     */
     void awaitWrites(boolean awaited);
   }
 
@@ -102,7 +113,7 @@ final class DiskPressure implements BackPressure {
     return stalls;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the stall counters, for CONFIG RESETSTAT. */
   void resetStatistics() {
     stalls = 0;
     endedStallNanos = -currentStallNanos();

@@ -119,7 +119,7 @@ final class DiskWatch implements Periodic {
         log.checks().doubts());
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the disk statistics, for CONFIG RESETSTAT. */
   void resetStatistics() {
     slowFsync.count = 0;
     pressure.resetStatistics();

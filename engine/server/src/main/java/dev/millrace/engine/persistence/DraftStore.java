@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: snapshot thread.
  */
 public final class DraftStore implements SnapshotStore {
-  /** Begins a draft. */
+  /** Creates the temporary file for a new base snapshot. */
   @FunctionalInterface
   public interface Opening {
     BaseDraft open() throws IOException;
   }
 
-  /** Installs a finished draft. */
+  /** Makes a finished snapshot file part of the AOF. */
   @FunctionalInterface
   public interface Adoption {
     void adopt(BaseDraft draft) throws IOException;
@@ -29,7 +29,7 @@ public final class DraftStore implements SnapshotStore {
   private final Opening opening;
   private @Nullable BaseDraft draft;
 
-  /** A store for one draft. */
+  /** Creates a store that writes a single base snapshot. */
   public DraftStore(Opening opening) {
     this.opening = opening;
   }
@@ -56,7 +56,7 @@ public final class DraftStore implements SnapshotStore {
 
       @Override
       public void close() {
-        // The draft is closed by adopting it, or by delete.
+        // Nothing to do: adopt() or delete() closes the file.
       }
     };
   }
@@ -68,7 +68,7 @@ public final class DraftStore implements SnapshotStore {
     }
   }
 
-  /** Passes the finished draft to {@code by}, then closes it. */
+  /** Passes the finished snapshot file to the callback, then closes the file. */
   public void adopt(Adoption by) throws IOException {
     BaseDraft written = Objects.requireNonNull(draft);
     try {

@@ -19,7 +19,10 @@ final class DueSaves {
   private static final Logger LOG = LoggerFactory.getLogger(DueSaves.class);
   private static final long RETRY_MILLIS = 5_000;
 
-  /** Without save points a failed save does not block writes, so it is retried less often. */
+  /**
+   * Retry delay when no save points are configured. It is longer, because a failed save then does
+   * not block writes.
+   */
   private static final long UNHURRIED_RETRY_MILLIS = 60_000;
 
   private static final long SECOND_MILLIS = 1_000;
@@ -43,7 +46,8 @@ final class DueSaves {
   }
 
   /**
-   * Retries a failed save after a delay; returns true if it started. No snapshot may be running.
+   * Retries a failed save once the retry delay has passed, and returns whether a save started. Call
+   * only while no snapshot is running.
    */
   boolean retry(long nowMillis) {
     long pauseMillis = points.get().isEmpty() ? UNHURRIED_RETRY_MILLIS : RETRY_MILLIS;
@@ -56,7 +60,8 @@ final class DueSaves {
   }
 
   /**
-   * Starts a save if a save point is reached, and returns true if so. No snapshot may be running.
+   * Starts a save if a save point is reached, and returns whether it did. Call only while no
+   * snapshot is running.
    */
   boolean start(long nowMillis) {
     if (!saves.lastOk() || !afterCancel.isOver(nowMillis)) {

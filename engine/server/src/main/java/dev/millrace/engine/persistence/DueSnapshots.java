@@ -7,7 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a save when a save point is reached, or requests a base when the AOF has grown enough.
+ * Starts an RDB save when a save point is reached, or requests a new base snapshot when the AOF has
+ * grown enough.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,7 +30,8 @@ record DueSnapshots(
         || (!settings.appendonly.value() && saves.start(nowMillis))) {
       return;
     }
-    // Also for an AOF that only replicas need, which would otherwise grow for ever.
+    // Rewrite even with appendonly no, because an AOF kept only for replicas would otherwise grow
+    // forever.
     if (requests.mayAddAutomatic() && !requests.isBaseQueued() && hasGrown(store.log().require())) {
       requests.add(BaseRequests.Cause.GROWTH);
       requests.startBase(nowMillis);

@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
 /**
- * How far the journal of a running server is behind its stream.
+ * Tells {@link DiskPressure} how far AOF writes lag behind the replication stream.
  *
  * <p>Owned by: executor thread.
  */

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reacts to journal state changes: wakes the executor to recheck whether writes can proceed, and
- * stops the server if a failure breaks its durability guarantee.
+ * Reacts to state changes of the AOF writer (the journal). Wakes the executor to recheck whether
+ * writes can proceed. Stops the server if a failure breaks the configured durability guarantee.
  *
  * <p>Threads: journal thread.
  */

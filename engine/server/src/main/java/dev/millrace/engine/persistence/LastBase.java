@@ -4,8 +4,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base that a shutdown writes, once, if the AOF lacks keys, needs a repair, or would be misread
- * by a stock server.
+ * Writes one final base snapshot at shutdown, if needed. It is needed if the AOF lacks keys, needs
+ * repair, or would be loaded incorrectly by Redis.
  *
  * <p>Owned by: executor thread.
  */
@@ -27,24 +27,28 @@ final class LastBase {
     this.repair = repair;
   }
 
-  /** DEBUG POPULATE has made keys that are not in the stream. */
+  /** Records that DEBUG POPULATE created keys, which are not written to the AOF. */
   void populated() {
     hasUnloggedKeys = true;
   }
 
-  /** A shutdown has begun, or was cancelled. */
+  /** Called when a shutdown begins or is cancelled, so that the snapshot can be requested again. */
   void reset() {
     isRequested = false;
   }
 
-  /** Requests the base if it is needed, and returns true until it is written or has failed. */
+  /**
+   * Requests the final base snapshot if it is needed. Returns true while the shutdown must wait for
+   * it.
+   */
   boolean isAwaited(boolean isForStockToo) {
     if (!disk.isWriting() || !position.mayTakeBase()) {
       return false;
     }
     boolean isMisread = isForStockToo && position.isAtEnd() && disk.isMisread();
     boolean isNeeded = hasUnloggedKeys || repair.isPossible() || isMisread;
-    // A base that is under way may have been cut too early.
+    // Let a pending snapshot finish and then request a new one, because the pending one may miss
+    // the latest changes.
     if (isNeeded && !isRequested && !requests.isBasePending()) {
       isRequested = true;
       requests.add(BaseRequests.Cause.COMMAND);

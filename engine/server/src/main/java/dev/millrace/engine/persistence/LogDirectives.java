@@ -80,15 +80,16 @@ final class LogDirectives {
     LogOptions options = keeper.options();
     SegmentedLog open = log.log();
     if (open != null) {
-      // Apply directly too, because a journal waiting for disk space does not read events.
+      // Apply the options directly as well as by event, because the AOF writer reads no events
+      // while it waits for disk space.
       open.configure(options);
     }
     stream.control(StreamEvent.Kind.CONFIGURE, options);
   }
 
   /**
-   * Handles a change of {@code appendonly}. Turning it on starts the AOF with a base of the current
-   * dataset. After turning it off, the AOF is still written for replicas until the next restart.
+   * Handles a change of {@code appendonly}. When turned on, the AOF starts with a snapshot of the
+   * current dataset. When turned off, the AOF is still written for replicas until the next restart.
    */
   private void appendonlyChanged() throws ConfigException {
     if (!settings.appendonly.value()) {

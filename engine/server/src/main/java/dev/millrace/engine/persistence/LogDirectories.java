@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The AOF directories that this server has locked for exclusive use: the one for {@code appendonly
- * yes}, and a replica-only one for {@code appendonly no}. The latter gets a numeric suffix if
- * several servers share a {@code dir}.
+ * Locks AOF directories for this server's exclusive use. There are two kinds: the normal directory
+ * for {@code appendonly yes}, and one that only serves replicas with {@code appendonly no}. The
+ * directory for replicas gets a numeric suffix if several servers share a {@code dir}.
  *
  * <p>Threads: any.
  */
@@ -112,14 +112,15 @@ public final class LogDirectories implements AutoCloseable {
       try (DirectoryLock _ = DirectoryLock.take(environment, directory, owner, Duration.ZERO)) {
         OldLogs.delete(directory);
       } catch (DirectoryInUseException e) {
-        // Its server is still running.
+        // Skip the directory: the server that owns it is still running.
       }
     }
   }
 
   /**
-   * Deletes temporary files, such as the base of a killed BGREWRITEAOF, from an AOF that is not
-   * opened because of {@code appendonly no}. They would otherwise never be removed.
+   * Deletes leftover temporary files from the AOF directory, such as the snapshot of a killed
+   * BGREWRITEAOF. With {@code appendonly no} the AOF is never opened, so nothing else would remove
+   * them.
    */
   public void deleteTemporaryFiles(Path logDirectory) {
     try (DirectoryStream<Path> files =
@@ -139,7 +140,8 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Sets whether the locks show a shutdown, for which a successor may wait. Not on the executor.
+   * Records in the lock files whether this server is shutting down, so that a new server knows to
+   * wait for the locks. Must not be called on the executor thread.
    */
   public synchronized void ending(boolean isEnding) {
     owned.values().forEach(lock -> lock.ending(isEnding));

@@ -18,18 +18,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the {@link LogState} of the AOF and the queries that depend on it. {@link BaseRequests}
- * decides when it changes. Every replacement of the AOF is a {@link Change}:
+ * Owns the {@link LogState} of the AOF and answers the queries that depend on that state. {@link
+ * BaseRequests} decides when the state changes. Replacing the AOF is a {@link Change}, with these
+ * steps:
  *
  * <pre>
- * step                                    a restart after a crash finds
- * 1. roll the segment at offset X, and    the old AOF, or the RDB file
- *    hold the backlog there (L7)
- * 2. the journal writes up to X and stops the same, up to X
- * 3. create the new AOF                   the old or the new AOF; it completes an interrupted
+ * step                                    after a crash, startup finds
+ * 1. end the segment at offset X, and     the old AOF, or the RDB file
+ *    retain the backlog from X (law L7)
+ * 2. write the old AOF up to X and stop   the same, up to X
+ * 3. create the new AOF                   the old or the new AOF; startup finishes an interrupted
  *                                         change ({@code LogStart}, {@code LogRollback}), and
- *                                         deletes an AOF that has no base yet
- * 4. start a journal on the new AOF       the new AOF
+ *                                         deletes an AOF that has no base snapshot yet
+ * 4. start appending to the new AOF       the new AOF
  * </pre>
  *
  * <p>Owned by: executor thread, unless a method states otherwise.
@@ -38,13 +39,16 @@ public final class LogKeeper implements KeptLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogKeeper.class);
 
-  /** Keeps in-memory segments small, because the open segment cannot be deleted. */
+  /**
+   * Segment size limit for an in-memory AOF. It is small because retention cannot free the segment
+   * being written.
+   */
   private static final long MEMORY_SEGMENT_BYTES_MAX = 4 << 20;
 
-  /** The purpose of the AOF; during a change, that of the new AOF. */
+  /** What the AOF is used for. While the AOF is being replaced, this refers to the new AOF. */
   enum Purpose {
     NONE,
-    /** For replicas only: a restart does not load it, and replies do not wait for it. */
+    /** The AOF only serves replicas. A restart does not load it, and replies do not wait for it. */
     REPLICAS,
     RESTART
   }
@@ -61,7 +65,10 @@ public final class LogKeeper implements KeptLog {
   /** The last non-transitional state. */
   private LogState settled = LogState.OFF;
 
-  /** Caps the written and durable offsets during a switch, when the files get unrelated offsets. */
+  /**
+   * The old AOF's end offset during a full sync or rollback. It caps the written and durable
+   * offsets, because the new files have unrelated offsets.
+   */
   private long switchedAt = Long.MAX_VALUE;
 
   // Read by the journal's thread too.
@@ -70,7 +77,8 @@ public final class LogKeeper implements KeptLog {
   /**
    * Starts without an AOF.
    *
-   * @param flushEffects appends the current unit's effects so far to the stream
+   * @param flushEffects appends the pending writes of the running command or transaction to the
+   *     replication stream
    */
   LogKeeper(
       Config config,
@@ -102,7 +110,10 @@ public final class LogKeeper implements KeptLog {
     enter(LogState.RUNNING, Purpose.RESTART, "the start has found it");
   }
 
-  /** Updates the state after a journal failure or a first base, which occur on other threads. */
+  /**
+   * Updates the state for events from other threads: a failure of the AOF writer, or completion of
+   * the first base snapshot.
+   */
   void update() {
     if (state.hasJournal() && disk.state() == JournalState.FAILED) {
       enter(LogState.FAILED, purpose, "its journal has failed");
@@ -111,7 +122,7 @@ public final class LogKeeper implements KeptLog {
     }
   }
 
-  /** Stops the journal, if there is one, so that nothing more is appended to the AOF. */
+  /** Stops the AOF writer, if there is one, so that nothing more is appended to the AOF. */
   void detach(String reason) {
     if (state.hasJournal()) {
       end();
@@ -119,7 +130,7 @@ public final class LogKeeper implements KeptLog {
     }
   }
 
-  /** Makes the journal write all pending data and stop. */
+  /** Tells the AOF writer to write all pending data and stop. */
   void end() {
     flushEffects.run();
     stream.publish();
@@ -140,12 +151,15 @@ public final class LogKeeper implements KeptLog {
     return purpose;
   }
 
-  /** Whether the AOF is meant to be loaded at restart, even if it has no base yet. */
+  /** Whether the AOF is meant to be loaded at restart, even if it has no base snapshot yet. */
   public boolean isForRestart() {
     return purpose == Purpose.RESTART;
   }
 
-  /** Whether {@link #isForRestart} holds and {@code appendonly} is still on. Any thread. */
+  /**
+   * Whether clients rely on the AOF for durability: {@link #isForRestart} is true and {@code
+   * appendonly} is still on. May be called from any thread.
+   */
   boolean isNeededByClients() {
     return isForRestart() && isWanted();
   }
@@ -165,25 +179,30 @@ public final class LogKeeper implements KeptLog {
     return isReadAtStart() && settled.hasJournal() ? acknowledgeableOffset() : -1;
   }
 
-  /** The offset up to which replies need not wait for an fsync. */
+  /** The offset up to which writes can be acknowledged without waiting for an fsync. */
   long acknowledgeableOffset() {
     return purpose == Purpose.REPLICAS
         ? Long.MAX_VALUE
         : Math.min(disk.durableOffset(), switchedAt);
   }
 
-  /** The offset up to which replies need not wait for a write. */
+  /** The offset up to which writes can be acknowledged without waiting for an AOF write. */
   long crashSafeOffset() {
     return isReadAtStart() ? Math.min(disk.require().writtenOffset(), switchedAt) : Long.MAX_VALUE;
   }
 
-  /** The offset up to which replicas may be sent the stream. Any thread. */
+  /**
+   * The offset up to which the replication stream may be sent to replicas. May be called from any
+   * thread.
+   */
   public long sendableOffset() {
     SegmentedLog log = disk.log();
     return isForRestart() && log != null && disk.isWriting() ? log.writtenOffset() : Long.MAX_VALUE;
   }
 
-  /** The journal state that requires rejecting writes; null if writes are allowed. */
+  /**
+   * The AOF error state that forces client writes to be rejected, or null if writes are allowed.
+   */
   public @Nullable JournalState obstacleToWrites() {
     return !isFailing() || !isNeededByClients()
         ? null
@@ -200,12 +219,18 @@ public final class LogKeeper implements KeptLog {
     return settled == LogState.FAILED || disk.state() == JournalState.FAILED;
   }
 
-  /** Whether a base may start. With an AOF, this needs a journal to open the following segment. */
+  /**
+   * Whether a base snapshot may start. If there is an AOF, its writer must be running, to open the
+   * segment that follows the snapshot.
+   */
   boolean mayBeginBase() {
     return state == LogState.OFF || state.hasJournal();
   }
 
-  /** Whether a base of the AOF plus the stream after it reproduces the dataset. */
+  /**
+   * Whether the AOF can serve a full sync, that is, replaying it from a base snapshot reproduces
+   * the dataset.
+   */
   public boolean maySendBase() {
     return state.hasJournal();
   }
@@ -222,12 +247,12 @@ public final class LogKeeper implements KeptLog {
     return disk.log() == known && !state.isChanging();
   }
 
-  /** Whether all required data reached the disk. Valid once the journal has ended. */
+  /** Whether all required data reached the disk. Valid once the AOF writer has stopped. */
   boolean isKept() {
     return disk.state() == JournalState.STOPPED || acknowledgeableOffset() >= stream.offset();
   }
 
-  /** Bytes of the stream that a failing journal has not written. */
+  /** Bytes of the replication stream that remain unwritten because of an AOF error. */
   long unwritableBytes() {
     return obstacleToWrites() == null
         ? 0
@@ -239,27 +264,33 @@ public final class LogKeeper implements KeptLog {
     return disk.bytesToRead(stream.offset());
   }
 
-  /** The segment size limit; 0 while there is no journal to open the next segment. */
+  /** The segment size limit; 0 if no AOF writer is running to open the next segment. */
   long segmentBytes() {
     long set = state.hasJournal() ? config.persistence.aofSegmentSize.value() : 0;
     return set > 0 && disk.require().isInMemory() ? Math.min(set, MEMORY_SEGMENT_BYTES_MAX) : set;
   }
 
-  /** The AOF options for the current purpose. */
+  /** The AOF options, adjusted if the AOF only serves replicas. */
   LogOptions options() {
     LogOptions set = DiskLogSettings.options(disk.environment(), config.persistence);
-    // An AOF for replicas is never rolled back.
+    // An AOF that only serves replicas is never rolled back, so one base snapshot is enough.
     return purpose == Purpose.REPLICAS ? set.withFsync(FsyncPolicy.NO).withBasesKept(1) : set;
   }
 
-  /** Starts the change for a full sync or rollback; null if another change is in progress. */
+  /**
+   * Starts replacing the AOF for a full sync or rollback. Returns null if another replacement is in
+   * progress.
+   */
   public @Nullable Change beginSwitch() {
     return state.isChanging()
         ? null
         : begin(LogState.SWITCHING, purpose, "the dataset is being replaced");
   }
 
-  /** Starts a change by rolling the segment (step 1). Call between two units. */
+  /**
+   * Starts replacing the AOF by ending the current segment (step 1 in the class comment). Call only
+   * between commands or transactions.
+   */
   Change begin(LogState through, Purpose next, String reason) {
     flushEffects.run();
     Change change = new Change(stream.roll());
@@ -292,17 +323,26 @@ public final class LogKeeper implements KeptLog {
       this.hold = backlog.hold(offset);
     }
 
-    /** Where the former AOF ends and, unless the stream restarts, the next one begins. */
+    /**
+     * The offset at which the old AOF ends. The new AOF begins there too, unless {@link
+     * #restartStream} is called.
+     */
     long offset() {
       return offset;
     }
 
-    /** Whether the old journal has stopped or failed (step 2). Any thread. */
+    /**
+     * Whether the old AOF's writer has stopped or failed (step 2 in {@link LogKeeper}). May be
+     * called from any thread.
+     */
     public boolean hasJournalEnded() {
       return disk.state().isOver();
     }
 
-    /** Whether the former AOF has the whole stream. Any thread. */
+    /**
+     * Whether the old AOF contains the replication stream up to its end. May be called from any
+     * thread.
+     */
     public boolean isFormerComplete() {
       return before.hasJournal() && disk.state() == JournalState.STOPPED;
     }
@@ -325,14 +365,19 @@ public final class LogKeeper implements KeptLog {
       hold = backlog.hold(at);
     }
 
-    /** Starts a journal on the new AOF, if any (step 4). Call on a thread that may do I/O. */
+    /**
+     * Starts appending to the new AOF, if any (step 4 in {@link LogKeeper}). Call on a thread that
+     * may do I/O.
+     */
     public void startJournal(@Nullable SegmentedLog next) throws IOException {
       if (next != null) {
         disk.open(next);
       }
     }
 
-    /** Restarts the journal on the old AOF if it is complete. Call on a thread that may do I/O. */
+    /**
+     * Resumes appending to the old AOF, if that AOF is complete. Call on a thread that may do I/O.
+     */
     public void resumeFormer() throws IOException {
       if (isFormerComplete()) {
         disk.open(disk.require());
@@ -369,7 +414,7 @@ public final class LogKeeper implements KeptLog {
       enter(next, reached, reason);
       if (next.hasJournal()) {
         switchedAt = Long.MAX_VALUE;
-        // This also notifies the journal of the current end of the stream.
+        // Besides the options, this event tells the new AOF writer the current replication offset.
         stream.control(StreamEvent.Kind.CONFIGURE, options());
       }
     }

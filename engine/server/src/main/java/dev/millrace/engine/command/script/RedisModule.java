@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class RedisModule {
   private static final Logger LOG = LoggerFactory.getLogger("script");
 
-  /** The name of the table in Valkey. */
+  /** Valkey's name for the Lua table {@code redis}. */
   static final String VALKEY_NAME = "server";
 
   private static final int LOG_WARNING = 3;
@@ -42,7 +42,7 @@ final class RedisModule {
     this.calls = calls;
   }
 
-  /** A sandbox in which scripts see {@code redis}. */
+  /** Creates a Lua sandbox that exposes the given module to scripts as a global table. */
   Sandbox sandbox(RandomNumbers random, LuaModule redis) {
     return new Sandbox(
         state,
@@ -143,7 +143,8 @@ final class RedisModule {
       throw LuaError.table(
           "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
     }
-    // The AOF is the replication stream, so REPL_AOF and REPL_REPLICA each select both (L1).
+    // The AOF and the replication stream are the same bytes (law L1), so either flag, REPL_AOF or
+    // REPL_REPLICA, enables both.
     calls.propagates(flags != 0);
     return 0;
   }
@@ -179,8 +180,8 @@ final class RedisModule {
   }
 
   /**
-   * Strips a leading dash. The first word is the error code; a text without a space gets the code
-   * ERR.
+   * Implements {@code redis.error_reply}. A leading dash is stripped from the message. The first
+   * word is the error code; a message without a space gets the code ERR.
    */
   private static int errorReply(long lua) {
     if (LuaApi.top(lua) != 1 || LuaApi.type(lua, 1) != LuaApi.TYPE_STRING) {

@@ -22,7 +22,7 @@ record Registration(
   }
 
   /**
-   * Reads the arguments of a call.
+   * Parses the arguments of {@code redis.register_function} from the Lua stack.
    *
    * @param loading whether a library is being loaded
    */

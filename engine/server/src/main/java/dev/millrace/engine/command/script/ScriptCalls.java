@@ -108,18 +108,18 @@ final class ScriptCalls implements AutoCloseable {
     return script;
   }
 
-  /** {@code redis.setresp}. */
+  /** Implements {@code redis.setresp}. */
   void protocol(int version) {
     current().protocol = version;
     client.reply().protocol(version);
   }
 
-  /** {@code redis.set_repl}. */
+  /** Implements {@code redis.set_repl}. */
   void propagates(boolean value) {
     current().propagates = value;
   }
 
-  /** {@code redis.call}: errors are raised. */
+  /** Implements {@code redis.call}, which raises a Lua error if the command fails. */
   int call(LuaState state, long lua) {
     if (!invoke(state, lua)) {
       throw LuaError.replied(errorText(lua));
@@ -127,7 +127,7 @@ final class ScriptCalls implements AutoCloseable {
     return 1;
   }
 
-  /** {@code redis.pcall}: errors are returned as values. */
+  /** Implements {@code redis.pcall}, which returns errors as Lua values. */
   int protectedCall(LuaState state, long lua) {
     try {
       invoke(state, lua);
@@ -250,11 +250,12 @@ final class ScriptCalls implements AutoCloseable {
       throw refused(command, READ_ONLY);
     }
     if (mayWrite && script.killText != null) {
-      // The script caught the kill error with pcall. It will not run to completion, so it must not
-      // write.
+      // The script was killed but caught the error with pcall. A killed script will not complete,
+      // so it must not write.
       throw refused(command, script.killText);
     }
-    // Once a script has written, server state must not abort it halfway.
+    // Check server state (such as OOM) only before the script's first write, so that a script is
+    // never left half applied.
     if (!script.wrote) {
       String refusal = Objects.requireNonNull(runner).refusal(command);
       if (refusal != null && !(script.allowOom && refusal.startsWith("OOM "))) {
@@ -309,7 +310,7 @@ final class ScriptCalls implements AutoCloseable {
     return LuaError.replied(text);
   }
 
-  /** {@code redis.acl_check_cmd}. */
+  /** Implements {@code redis.acl_check_cmd}. */
   int mayRun(long lua) {
     takeArguments(lua);
     arguments.endMade(commands);

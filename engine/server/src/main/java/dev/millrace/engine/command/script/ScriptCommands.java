@@ -114,8 +114,9 @@ public final class ScriptCommands implements CommandGroup {
   }
 
   /**
-   * There is no Lua debugger. Clients such as {@code redis-cli --ldb} ignore this reply and expect
-   * the next script to leave the dataset unchanged, so that script is rejected.
+   * Implements SCRIPT DEBUG. There is no Lua debugger, so enabling it returns an error. Clients
+   * such as {@code redis-cli --ldb} ignore the error and expect a dry run, so the connection's
+   * later scripts are rejected too.
    */
   private static void debug(Call call) {
     boolean on = call.is(2, YES) || call.is(2, SYNC);

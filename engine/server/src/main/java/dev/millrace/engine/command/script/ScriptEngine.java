@@ -153,7 +153,10 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     return Objects.requireNonNull(Objects.requireNonNull(calls.run()).killText);
   }
 
-  /** Stops the running script; false if it has written or is part of a transaction. */
+  /**
+   * Kills the running script. Returns false, without killing it, if the script has written data or
+   * is part of a transaction.
+   */
   public boolean killForShutdown() {
     ScriptRun run = Objects.requireNonNull(calls.run());
     if (run.mustFinish()) {
@@ -163,7 +166,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     return true;
   }
 
-  /** SCRIPT KILL and FUNCTION KILL. */
+  /** Implements SCRIPT KILL and FUNCTION KILL. */
   void kill(boolean function) {
     ScriptRun run = calls.run();
     if (run == null) {
@@ -233,8 +236,8 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   }
 
   /**
-   * Calls the Lua function that is on the main stack below its arguments, and replies to the
-   * caller.
+   * Calls a Lua function and sends its result to the client. The function and then its arguments
+   * must already be pushed on the main Lua stack.
    *
    * @param name the script name used in messages
    * @param flags the declared flags; null for a script without a shebang

@@ -6,8 +6,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Maps a script's declared flags to a stand-in command with the equivalent WRITE, DENYOOM and STALE
- * flags, for use in admission checks.
+ * Maps a script's declared flags to a dummy command with the equivalent WRITE, DENYOOM and STALE
+ * flags. The checks that decide whether a command may run can then be applied to scripts.
  *
  * <p>Immutable and thread-safe.
  */
@@ -40,7 +40,7 @@ final class ScriptKinds {
 
   private ScriptKinds() {}
 
-  /** The stand-in command for a script with these flags. */
+  /** Returns a dummy command whose command flags match the given script flags. */
   static Command of(Set<ScriptFlag> flags) {
     boolean writes = !flags.contains(ScriptFlag.NO_WRITES);
     // A no-writes script is allowed when out of memory.
@@ -52,8 +52,8 @@ final class ScriptKinds {
   }
 
   /**
-   * The stand-in for a script without a shebang. Its commands are checked individually, but it
-   * cannot run on a stale replica.
+   * Returns the dummy command for a script without a shebang. Such a script cannot run on a stale
+   * replica. The other checks apply to each command that the script calls.
    */
   static Command ofSilent() {
     return KINDS[0];

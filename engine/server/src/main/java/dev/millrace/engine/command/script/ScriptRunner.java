@@ -6,7 +6,7 @@ import dev.millrace.engine.protocol.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a script's commands as part of the atomic unit that invoked the script.
+ * Runs a script's commands as part of the command or transaction that invoked the script.
  *
  * <p>Runs on: executor thread.
  */
@@ -30,7 +30,9 @@ public interface ScriptRunner {
   /** Counts a script error that did not come from a command's reply. */
   void errorReplied(String error);
 
-  /** Number of effects in the current unit so far. */
+  /**
+   * Number of commands that the current command or transaction has queued for propagation so far.
+   */
   int effects();
 
   /** Called when the server exits with a script partially applied; see {@code Effects.seal}. */

@@ -18,10 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lazily created Lua state for scripts or for functions. The first state takes tenths of a
- * second to create, because Lua's C library is loaded and Java generates code for each of its
- * functions; later states take milliseconds. A background thread therefore creates it, and only
- * clients that run scripts wait.
+ * The lazily created Lua state for scripts or for functions. A background thread creates the state,
+ * so only clients that run scripts wait. The first state takes tenths of a second, because Lua's C
+ * library is loaded and Java generates code for each C function. Later states take milliseconds.
  *
  * <p>If creation fails, scripts are rejected with the reason. The failure may be transient, so
  * creation is retried after a delay.
@@ -107,8 +106,9 @@ final class ScriptState implements Preparation, AutoCloseable {
   }
 
   /**
-   * Returns the state, creating it if necessary. Client commands have already waited for it;
-   * loading libraries from a dataset or a master blocks the executor here.
+   * Returns the Lua state, blocking until it is created. Client commands never block here, because
+   * they are postponed until the state exists. Loading function libraries from a dataset or a
+   * master can block the executor.
    *
    * @throws CommandError if the state cannot be created
    */

@@ -85,7 +85,7 @@ public final class Scripts implements AutoCloseable {
     return new ScriptState.Made(fresh, box);
   }
 
-  /** SCRIPT SHOW. */
+  /** Implements SCRIPT SHOW. */
   void show(Call call) {
     Script script = find(call.address(2), call.length(2));
     if (script == null) {
@@ -94,14 +94,14 @@ public final class Scripts implements AutoCloseable {
     call.reply().bulk(script.source);
   }
 
-  /** EVAL and EVAL_RO. */
+  /** Implements EVAL and EVAL_RO. */
   void eval(Call call, boolean onlyReads) {
     requireNoDebugger(call);
     int keys = ScriptEngine.keyCount(call, CommandError.NOT_AN_INTEGER);
     run(call, script(call, 1), keys, onlyReads);
   }
 
-  /** EVALSHA and EVALSHA_RO. */
+  /** Implements EVALSHA and EVALSHA_RO. */
   void evalSha(Call call, boolean onlyReads) {
     requireNoDebugger(call);
     if (call.length(1) != SHA_DIGITS) {
@@ -138,7 +138,10 @@ public final class Scripts implements AutoCloseable {
     engine.run(call, lua, script.sha, false, script.flags, onlyReads, 0);
   }
 
-  /** The effective command flags of an EVAL request, or null if the script declares none. */
+  /**
+   * Returns a dummy command with the flags declared in an EVAL script's shebang, or null if there
+   * is no valid shebang.
+   */
   @Nullable Command kind(Request request) {
     long address = request.address(1);
     int length = request.length(1);
@@ -181,8 +184,8 @@ public final class Scripts implements AutoCloseable {
   }
 
   /**
-   * Decodes 8 hex digits in parallel. Only letters have bit 6 set, and their low four bits are
-   * their value minus 9.
+   * Decodes 8 ASCII hex digits in parallel, one per byte. A digit's value is its low four bits,
+   * plus 9 for a letter. Only letters have bit 6 set.
    */
   private static long values(long digits) {
     return (digits & 0x0f0f0f0f0f0f0f0fL) + (digits >>> 6 & 0x0101010101010101L) * 9;
@@ -217,12 +220,12 @@ public final class Scripts implements AutoCloseable {
     return script;
   }
 
-  /** SCRIPT LOAD. */
+  /** Implements SCRIPT LOAD. */
   String load(Call call) {
     return script(call, 2).sha;
   }
 
-  /** SCRIPT EXISTS. */
+  /** Whether the script with the given SHA-1 is cached, for SCRIPT EXISTS. */
   boolean exists(Call call, int argument) {
     return find(call.address(argument), call.length(argument)) != null;
   }

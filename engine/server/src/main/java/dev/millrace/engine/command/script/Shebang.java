@@ -48,7 +48,9 @@ final class Shebang {
     return source.length >= 2 && source[0] == '#' && source[1] == '!';
   }
 
-  /** Where the first line ends, or -1; a zero byte ends the search, as it does in C. */
+  /**
+   * Returns the index of the first newline, or -1. The search stops at a NUL byte, as it does in C.
+   */
   private static int lineEnd(byte[] source) {
     for (int i = 0; i < source.length && source[i] != 0; i++) {
       if (source[i] == '\n') {

@@ -14,7 +14,7 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.value.set.SetType;
 
 /**
- * Commands on members by name: SADD, SREM, SMOVE, SISMEMBER, SMISMEMBER.
+ * Set commands that take specific members as arguments: SADD, SREM, SMOVE, SISMEMBER, SMISMEMBER.
  *
  * <p>Owned by: executor thread.
  */

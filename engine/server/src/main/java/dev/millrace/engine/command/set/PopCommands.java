@@ -130,7 +130,10 @@ final class PopCommands implements CommandGroup {
     }
   }
 
-  /** Removes a random member, replies with it and propagates SREM; returns the entry. */
+  /**
+   * Removes a random member, replies with it and propagates SREM. Returns the set's keyspace entry
+   * after the removal.
+   */
   private long popOne(Call call, Database database, long entry, long hash) {
     sets.random(entry, drawn);
     Elements.reply(call.reply(), drawn);

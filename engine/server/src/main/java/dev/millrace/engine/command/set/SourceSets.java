@@ -92,7 +92,7 @@ final class SourceSets {
     }
   }
 
-  /** Number of members of the set, 0 for none. */
+  /** Number of members in the set, or 0 if its key is missing. */
   long size(long entry) {
     return entry == 0 ? 0 : sets.size(entry);
   }

@@ -18,7 +18,7 @@ final class SortPattern {
   private final HashType hashes;
   private final TextStore texts;
 
-  // The last key looked up; its bytes are valid until the next addition to the text store.
+  // The last key looked up. Its bytes are valid only until the next append to the TextStore.
   private long keyAddress;
   private int keyLength;
 
@@ -45,7 +45,10 @@ final class SortPattern {
     return -1;
   }
 
-  /** Offset of the non-empty field name that follows {@code ->} after the asterisk, or -1. */
+  /**
+   * Returns the offset of the field name in a pattern such as {@code key_*->field}, or -1 if the
+   * field name is absent or empty.
+   */
   private static int field(long pattern, int asterisk, int length) {
     for (int i = asterisk + 1; i + 2 < length; i++) {
       byte c = Memory.getByte(pattern + i);
@@ -101,8 +104,8 @@ final class SortPattern {
   }
 
   /**
-   * Deletes the field if it has expired. SORT STORE is propagated verbatim, so a replica must not
-   * find the field either.
+   * Looks up a hash field, first deleting it if it has expired. The deletion is needed because
+   * replicas rerun SORT STORE verbatim and must not find the field either.
    */
   private boolean findField(Call call, long entry, long field, int length, Element value) {
     long left = entry;

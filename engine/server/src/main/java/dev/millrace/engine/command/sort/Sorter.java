@@ -65,12 +65,12 @@ final class Sorter {
     return size;
   }
 
-  /** Text store position of the element at an index in sort order. */
+  /** Returns the {@link TextStore} position of an element, given its index in the sorted order. */
   long position(int place) {
     return Memory.getLong(at(Memory.getInt(order + 4L * place)));
   }
 
-  /** Length of the element at an index in sort order. */
+  /** Returns the length of an element, given its index in the sorted order. */
   int length(int place) {
     return Memory.getInt(at(Memory.getInt(order + 4L * place)) + LENGTH);
   }

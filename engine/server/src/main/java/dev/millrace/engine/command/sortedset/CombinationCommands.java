@@ -54,7 +54,7 @@ final class CombinationCommands implements CommandGroup {
     SUM,
     MIN,
     MAX,
-    /** The sum of the weights of the inputs that have the member. */
+    /** Scores each member with the summed weights of the input sets that contain it. */
     COUNT
   }
 
@@ -226,7 +226,8 @@ final class CombinationCommands implements CommandGroup {
     result.begin(how == How.UNION ? sources[0].size : 0);
     switch (how) {
       case UNION -> {
-        // This sets the summation order, which affects the last digits of the scores.
+        // The order of the inputs determines the summation order, which affects floating-point
+        // rounding of the scores.
         sortBySize();
         for (Source source : sources) {
           source.forEach((member, score) -> unite(member, weighted(score, source)));
@@ -295,13 +296,13 @@ final class CombinationCommands implements CommandGroup {
     return aggregate == Aggregate.COUNT ? 1 : score;
   }
 
-  /** Zero times infinity counts as zero. */
+  /** Multiplies a score by its input's weight. Zero times infinity counts as zero. */
   private double weighted(double score, Source source) {
     double weighted = counted(score) * source.weight;
     return Double.isNaN(weighted) ? 0 : weighted;
   }
 
-  /** Opposite infinities add up to zero. */
+  /** Combines two scores according to the AGGREGATE option. The sum of +inf and -inf is zero. */
   private double aggregated(double so, double score) {
     switch (aggregate) {
       case MIN:

@@ -139,7 +139,7 @@ final class CombinationDeclarations {
             Argument.of("limit", "integer").after("LIMIT").optional());
   }
 
-  /** A spec for keys that follow a numkeys argument. */
+  /** Creates a key spec for keys that follow a numkeys argument. */
   private static KeySpec counted(int number, String... flags) {
     return new KeySpec(number, "", 0, KeySpec.Find.KEYNUM, 0, 1, 0, List.of(flags), "");
   }

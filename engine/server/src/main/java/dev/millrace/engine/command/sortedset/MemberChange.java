@@ -53,10 +53,10 @@ public final class MemberChange {
   private double[] scores = new double[16];
   private int count;
 
-  /** Score after the last change. */
+  /** The resulting score of the member processed last. */
   private double score;
 
-  /** Entry after the last change. */
+  /** The sorted set's keyspace entry, updated after each change. */
   private long entry;
 
   public MemberChange(SortedSetKeys keys) {

@@ -38,7 +38,8 @@ final class RangeCommands implements CommandGroup {
   private final SortedSetCursor cursor;
   private final SortedSetBuilder stored;
 
-  // Options of the current command. Keywords can set those that start as null or false.
+  // Options of the current command. In ZRANGE and ZRANGESTORE, keywords choose the range type and
+  // direction.
   private @Nullable By by;
   private boolean reverse;
   private boolean withScores;
@@ -175,7 +176,7 @@ final class RangeCommands implements CommandGroup {
     long entry = keys.find(call, 2);
     long members = entry == 0 ? 0 : begin(entry);
     stored.begin(members);
-    // Redis knows the result size in advance only for rank ranges.
+    // Mimic Redis, which presizes the result only for rank ranges.
     long expected = by == null || by == By.RANK ? members : 0;
     for (long i = 0; i < members; i++) {
       stored.addToGrowing(cursor.score(), cursor.member(), expected);

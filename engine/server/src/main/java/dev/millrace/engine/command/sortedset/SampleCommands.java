@@ -91,7 +91,7 @@ final class SampleCommands implements CommandGroup {
     }
   }
 
-  /** The reply may contain duplicates. */
+  /** Replies with random members, possibly with duplicates. */
   private void sampleWithReplacement(
       ReplyWriter reply, long entry, long count, boolean withScores) {
     header(reply, count, withScores);

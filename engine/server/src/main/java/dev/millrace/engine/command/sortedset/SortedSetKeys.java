@@ -118,7 +118,8 @@ public final class SortedSetKeys {
   }
 
   /**
-   * Publishes the events and signals the change after members, and possibly the key, were removed.
+   * Publishes keyspace events and marks the key as modified after members were removed. Also
+   * publishes "del" if the key was deleted.
    */
   void removed(Call call, int argument, boolean keyToo, long members, String event) {
     call.notify(KeyspaceEvents.ZSET, event, argument);
@@ -160,8 +161,8 @@ public final class SortedSetKeys {
   }
 
   /**
-   * Propagates the upcoming {@link #store} as DEL and ZADD, for a command with options that Redis
-   * 7.0 does not support.
+   * Propagates the result as DEL and ZADD; call before {@link #store}. Used for commands with
+   * options that Redis 7.0 does not support.
    */
   public void propagateResult(
       Call call, int argument, SortedSetBuilder members, SortedSetCursor cursor) {

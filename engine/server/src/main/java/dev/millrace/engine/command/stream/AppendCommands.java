@@ -256,7 +256,10 @@ final class AppendCommands implements CommandGroup {
     return removed;
   }
 
-  /** Completes the new entry's ID, which must come after {@link #last}. */
+  /**
+   * Generates the parts of the new entry's ID that were given as {@code *}, and checks that the ID
+   * is greater than {@link #last}.
+   */
   private void chooseId(Call call, StreamId id) {
     if (last.isMax()) {
       throw EXHAUSTED;

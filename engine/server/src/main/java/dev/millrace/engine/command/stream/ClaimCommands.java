@@ -58,8 +58,8 @@ final class ClaimCommands implements CommandGroup {
   private static final int ID_BYTES = 16;
 
   /**
-   * Above this COUNT, Redis fails to allocate its ID array, because it would exceed the address
-   * space.
+   * The largest COUNT for XAUTOCLAIM. Redis rejects larger values because its ID array would exceed
+   * the address space.
    */
   private static final long COUNT_MAX = (1L << 47) / ID_BYTES;
 
@@ -76,7 +76,7 @@ final class ClaimCommands implements CommandGroup {
   private long deliveredMillis;
   private long retryCount;
 
-  /** The consumer that the current command claims for; 0 until it has been looked up. */
+  /** The consumer that receives the claimed entries; 0 until it has been looked up. */
   private long consumer;
 
   ClaimCommands(StreamType type) {
@@ -254,7 +254,9 @@ final class ClaimCommands implements CommandGroup {
     call.changed();
   }
 
-  /** Since Redis 7.2 an attempt to claim creates the consumer, even if it claims nothing. */
+  /**
+   * Starts a claim command. Since Redis 7.2, the consumer is created even if no entry is claimed.
+   */
   private void begin(Call call, long stream, long group, long atMillis) {
     consumer = 0;
     if (!call.repliesAsRedis70()
@@ -269,7 +271,7 @@ final class ClaimCommands implements CommandGroup {
     }
   }
 
-  /** Whether this is the propagated form of XNACK. */
+  /** Whether this XCLAIM comes from a master or an AOF and stands for an XNACK. */
   private static boolean isRelease(Call call, long atMillis) {
     return StreamPending.isReleaseRank(atMillis)
         && call.length(CONSUMER) == 0

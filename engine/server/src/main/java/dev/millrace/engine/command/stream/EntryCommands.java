@@ -221,7 +221,8 @@ final class EntryCommands implements CommandGroup {
   }
 
   private void requireAbove(Call call, long stream, long added) {
-    // Redis 7.0 and earlier releases accept this, so a master or an AOF may still contain it.
+    // An ID below the max deleted ID is accepted by Redis 7.0 and earlier releases, so allow it
+    // from a master or an AOF.
     if (!call.repliesAsRedis70()
         && !call.client().isMasterOrInternal()
         && id.compareTo(StreamHead.deletedMillis(stream), StreamHead.deletedSequence(stream)) < 0) {

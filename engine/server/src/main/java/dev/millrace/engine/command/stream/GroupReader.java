@@ -23,7 +23,7 @@ final class GroupReader {
   private final StreamReplies replies;
   private final IdleEntries idle;
 
-  /** Whether this read created its consumer and has not propagated that yet. */
+  /** Whether the current read created a consumer whose creation has not been propagated yet. */
   private boolean unknownConsumer;
 
   GroupReader(StreamType type) {
@@ -70,7 +70,8 @@ final class GroupReader {
       boolean history) {
     long before = StreamGroup.consumers(group);
     long consumer = consumer(call, options, key, stream, group, history);
-    // Since Redis 7.4, a history read counts as a change only if it creates the consumer.
+    // Since Redis 7.4, reading a consumer's pending entries counts as a change only if the read
+    // creates the consumer.
     call.changed(history && !call.repliesAsRedis70() ? StreamGroup.consumers(group) - before : 1);
     if (history) {
       history(call, stream, group, consumer, from, count);
@@ -79,7 +80,10 @@ final class GroupReader {
     }
   }
 
-  /** Prepares a group for a read with CLAIM; returns the group, which may have moved. */
+  /**
+   * Builds the group's idle-time index if the read has the CLAIM option. Returns the group's
+   * address, which may have changed.
+   */
   long prepare(Call call, ReadOptions options, int key, long stream, long group) {
     if (!options.claims() || StreamGroup.isIndexed(group)) {
       return group;
@@ -95,14 +99,17 @@ final class GroupReader {
         : Long.MAX_VALUE;
   }
 
-  /** Since Redis 7.2 a read that finds nothing also creates its consumer, or marks it as seen. */
+  /**
+   * Creates the consumer, or updates its seen time, after a read that found no entries. Redis does
+   * this since 7.2.
+   */
   void attempted(Call call, ReadOptions options, int key, long stream, long group) {
     long before = StreamGroup.consumers(group);
     consumer(call, options, key, stream, group, true);
     call.changed(StreamGroup.consumers(group) - before);
   }
 
-  /** Claims idle entries and writes them; returns how many. */
+  /** Claims idle entries, writes them to the reply, and returns their number. */
   private long claim(
       Call call, ReadOptions options, int key, long stream, long group, long consumer, long count) {
     IdList claimed = idle.select(stream, group, options.claimIdleMillis(), call.nowMillis(), count);
@@ -139,7 +146,7 @@ final class GroupReader {
     if (history || options.noAck()) {
       StreamEffects.consumerCreated(call, key, group, consumer);
     } else {
-      unknownConsumer = true; // the propagated XCLAIMs create it implicitly
+      unknownConsumer = true; // the propagated XCLAIMs create the consumer
     }
     return consumer;
   }
@@ -194,7 +201,8 @@ final class GroupReader {
       StreamEffects.consumerCreated(call, key, group, consumer);
     }
     if (advanced) {
-      // The propagated XCLAIMs carry the last ID, but not the entries-read counter.
+      // Propagate the group's entries-read counter separately, because XCLAIM carries only the last
+      // delivered ID.
       StreamEffects.advanced(call, key, group);
     }
   }

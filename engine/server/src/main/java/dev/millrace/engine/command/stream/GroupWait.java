@@ -102,7 +102,7 @@ final class GroupWait implements KeyAttempt {
     if (nowMillis < dueMillis) {
       return false;
     }
-    // The attempts that follow, one per key, recompute the due time.
+    // Reset the due time. It is recomputed when attempt() is called for each key.
     dueMillis = Long.MAX_VALUE;
     return true;
   }

@@ -13,7 +13,7 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options IDMP and IDMPAUTO of XADD: an entry that its producer has sent before is not added
+ * Implements the IDMP and IDMPAUTO options of XADD, which deduplicate entries that a producer sends
  * again.
  *
  * <p>Owned by: executor thread.
@@ -37,7 +37,11 @@ final class IdempotentAdd {
   private long key;
   private int keyLength;
 
-  /** The digest of an entry is kept in {@code scratch} while a command runs. */
+  /**
+   * Creates the option handler.
+   *
+   * @param scratch holds the entry's digest while a command runs
+   */
   IdempotentAdd(StreamProducers producers, Scratch scratch) {
     this.producers = producers;
     this.scratch = scratch;
@@ -78,7 +82,10 @@ final class IdempotentAdd {
     return automatic ? 2 : 3;
   }
 
-  /** Only a master or an AOF may combine these options with an explicit entry ID. */
+  /**
+   * Rejects IDMP or IDMPAUTO with an explicit entry ID, unless the command comes from a master or
+   * an AOF.
+   */
   void checkExplicitId(Call call) {
     if (isGiven() && !call.client().isMasterOrInternal()) {
       throw EXPLICIT_ID;
@@ -86,7 +93,7 @@ final class IdempotentAdd {
   }
 
   /**
-   * Replies with the ID of the earlier entry if this one is a duplicate.
+   * If the new entry is a duplicate, replies with the original entry's ID and returns true.
    *
    * @param stream 0 if the key is absent
    */
@@ -99,8 +106,8 @@ final class IdempotentAdd {
       record =
           producers.find(stream, call.address(producer), call.length(producer), key, keyLength);
     }
-    // Follow the Redis master's decision: it propagates a duplicate with *, and a new entry with
-    // its ID.
+    // A Redis master has already checked for duplicates: it propagates a duplicate with the ID *,
+    // and a new entry with an explicit ID.
     boolean duplicate = call.client().isMasterOrInternal() ? !explicitId : record != 0;
     if (!duplicate) {
       return false;
@@ -116,13 +123,16 @@ final class IdempotentAdd {
     return true;
   }
 
-  /** Records and propagates that the entry was added. */
+  /** Records the new entry's idempotent ID for deduplication, and propagates that record. */
   void added(Call call, long stream, StreamId id) {
     producers.add(stream, call.address(producer), call.length(producer), key, keyLength, id);
     ProducerEffects.recorded(call, producer, key, keyLength, id);
   }
 
-  /** The sum of the digests of all pairs, so that their order makes no difference. */
+  /**
+   * Computes an entry's digest and returns its address. The digests of the field/value pairs are
+   * summed, so field order does not matter.
+   */
   private long digest(StreamFields fields) {
     MessageDigest digest = sha256();
     long room = scratch.room(DIGEST_BYTES);
@@ -145,7 +155,10 @@ final class IdempotentAdd {
     return room;
   }
 
-  /** Created at its first use, because loading the security providers would delay every start. */
+  /**
+   * Returns the SHA-256 instance. It is created lazily, because loading the security providers
+   * would slow server startup.
+   */
   private MessageDigest sha256() {
     if (sha256 == null) {
       try {

@@ -8,14 +8,16 @@ import dev.millrace.engine.value.stream.StreamPending;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Finds the pending entries for {@code XREADGROUP CLAIM}, longest idle first. An entry whose data
- * was deleted stays pending but cannot be claimed, so the first read that encounters it removes it
- * from the {@link StreamIdleIndex}.
+ * Finds the pending entries for {@code XREADGROUP CLAIM}, longest idle first. An entry deleted from
+ * the stream stays pending but cannot be claimed. Reads remove such entries from the {@link
+ * StreamIdleIndex} lazily.
  *
  * <p>Owned by: executor thread.
  */
 final class IdleEntries {
-  /** Bounds the heap that one read uses; the next read claims the rest. */
+  /**
+   * Maximum number of entries claimed per read, to limit heap usage. Later reads claim the rest.
+   */
   private static final int CLAIMED_MAX = 100_000;
 
   private final StreamType type;
@@ -32,8 +34,8 @@ final class IdleEntries {
   }
 
   /**
-   * Call after lowering the stream's last ID. Reindexes the pending entries above it, because their
-   * IDs can be added again.
+   * Call after lowering the stream's last ID. Puts pending entries with higher IDs back into the
+   * idle-time index, because XADD can now reuse those IDs.
    */
   static void lastIdLowered(StreamGroups groups, long stream) {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
@@ -72,7 +74,7 @@ final class IdleEntries {
     return selected;
   }
 
-  /** The next pending entry whose data exists, or 0. */
+  /** Returns the next pending entry that still exists in the stream, or 0. */
   private long next(long stream, long group) {
     StreamHead.last(stream, last);
     for (long pending = index.at(group, position);
@@ -87,7 +89,7 @@ final class IdleEntries {
       if (last.compareTo(millis, sequence) >= 0) {
         index.remove(stream, group, pending);
       } else {
-        position++; // XADD can still create it
+        position++; // keep it: XADD can still add an entry with this ID
       }
     }
     return 0;

@@ -15,8 +15,8 @@ import dev.millrace.engine.value.stream.StreamPending;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * XNACK: releases pending entries, so that any consumer can claim them at once. It is propagated as
- * XCLAIM; see {@link ReleasedEntries}.
+ * XNACK: releases pending entries, so that any consumer can claim them at once. The command is
+ * propagated as XCLAIM; see {@link ReleasedEntries}.
  *
  * <p>Owned by: executor thread.
  */

@@ -16,7 +16,8 @@ import dev.millrace.engine.value.stream.StreamType;
 import java.util.Locale;
 
 /**
- * XCFGSET and XIDMPRECORD: the limits and the records of idempotent producers.
+ * Commands for idempotent stream producers. XCFGSET sets how many deduplication records are kept
+ * and for how long; XIDMPRECORD adds one record.
  *
  * <p>Owned by: executor thread.
  */

@@ -8,8 +8,9 @@ import dev.millrace.engine.value.stream.StreamProducers;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Propagates and applies idempotency records and their limits. Redis 7.0 would reject XADD with
- * IDMP, so they are encoded as {@link ReservedGroup} effects.
+ * Replicates the deduplication records of idempotent producers, and the limits on those records.
+ * Redis 7.0 would reject XADD with IDMP, so both are propagated as a special XACK; see {@link
+ * ReservedGroup}.
  */
 final class ProducerEffects {
   private static final int KEY = 1;
@@ -30,7 +31,10 @@ final class ProducerEffects {
     ReservedGroup.effect(call, ReservedGroup.LIMITS, 2).argument(durationSeconds).argument(records);
   }
 
-  /** Applies an XACK for a missing group if it encodes an idempotency effect. */
+  /**
+   * Applies the idempotent producer update that an XACK on the {@link ReservedGroup} encodes.
+   * Ignores any other XACK.
+   */
   static void apply(Call call, StreamType type, long entry, StreamId id) {
     StreamProducers producers = type.producers();
     if (ReservedGroup.isEffect(call, RECORD, 3)) {

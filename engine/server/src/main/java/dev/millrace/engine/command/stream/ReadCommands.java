@@ -55,7 +55,10 @@ final class ReadCommands implements CommandGroup {
   private long[] sequence = new long[8];
   private long[] group = new long[8];
 
-  /** The earliest time at which an empty CLAIM read can claim an entry. */
+  /**
+   * After a read with CLAIM found nothing, the earliest time at which an entry can become
+   * claimable.
+   */
   private long claimDueMillis;
 
   ReadCommands(StreamType type) {

@@ -159,12 +159,12 @@ final class ReadOptions {
     return streams;
   }
 
-  /** Index of the group's name. */
+  /** Argument index of the group's name. */
   int group() {
     return groupArgument;
   }
 
-  /** Index of the consumer's name. */
+  /** Argument index of the consumer's name. */
   int consumer() {
     return groupArgument + 1;
   }

@@ -75,7 +75,7 @@ final class ReadWait implements KeyAttempt {
     return from.compareTo(millis[i], sequence[i]) > 0;
   }
 
-  /** Sets {@code id} to the newest ID that can wake a blocked reader. */
+  /** Sets {@code id} to the stream's newest ID, which decides whether a blocked reader wakes up. */
   static void newest(Call call, StreamType type, long stream, StreamId id) {
     if (call.repliesAsRedis70()) {
       // Redis 7.0 uses the last generated ID, even if that entry has been deleted.

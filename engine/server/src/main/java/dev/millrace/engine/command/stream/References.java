@@ -17,7 +17,7 @@ enum References {
   private static final byte[] DELREF_WORD = StreamArguments.word("delref");
   private static final byte[] ACKED_WORD = StreamArguments.word("acked");
 
-  /** Parses the option; returns null if the argument is not one of them. */
+  /** Parses KEEPREF, DELREF or ACKED; returns null for any other argument. */
   static @Nullable References of(Call call, int argument) {
     if (!call.acceptsLaterOptions()) {
       return null;
@@ -31,7 +31,7 @@ enum References {
     return call.is(argument, ACKED_WORD) ? ACKED : null;
   }
 
-  /** The three options in COMMAND DOCS. */
+  /** Describes KEEPREF, DELREF and ACKED for COMMAND DOCS. */
   static Argument argument() {
     return Argument.oneOf(
             "condition",

@@ -83,8 +83,8 @@ final class Removal {
   }
 
   /**
-   * Trims with DELREF or ACKED. It stops at the same node as Redis, because a Redis master
-   * propagates the command and not its result.
+   * Trims the stream with DELREF or ACKED. The trim must stop at the same listpack node as in
+   * Redis, because a Redis master propagates the command instead of its result.
    *
    * @return the number of entries removed
    */
@@ -100,16 +100,16 @@ final class Removal {
     type.entriesDeleted(stream);
     StreamEffects.trimmed(call, KEY, left);
     if (call.client().isMasterOrInternal()) {
-      // Restore the max deleted ID: Redis's trim, unlike the XDEL that we propagate, does not
-      // update it.
+      // Deleting single entries raised the max deleted ID. Restore it, because a trim in Redis
+      // leaves it unchanged.
       StreamHead.deleted(stream, deletedMillis, deletedSequence);
     }
     return before - left;
   }
 
   /**
-   * Returns the length to trim to. Removable entries that follow a retained entry are deleted here
-   * individually.
+   * Returns the length to trim the stream to. A trim removes only a prefix, so once an entry must
+   * be kept, this method deletes the removable entries after it one by one.
    */
   private long select(Call call, long stream, TrimOptions options) {
     long before = StreamHead.length(stream);

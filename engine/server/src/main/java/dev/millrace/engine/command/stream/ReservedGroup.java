@@ -4,8 +4,9 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Effects;
 
 /**
- * Encodes stream effects that have no Redis 7.0 command as an XACK on a reserved group name. Redis
- * and Valkey find no such group and ignore the command without parsing the rest.
+ * Replicates stream changes that have no Redis 7.0 command, by encoding them as an XACK on a
+ * reserved group name. Redis and Valkey find no such group and ignore the command without parsing
+ * the rest.
  *
  * <pre>
  * XACK key \\0idmp RECORD producer idempotent-id entry-id
@@ -21,7 +22,7 @@ public final class ReservedGroup {
   public static final String COUNTERS = "counters";
   static final String RELEASE = "release";
 
-  /** The index of the first argument after the kind. */
+  /** The index of the first argument after the keyword (RECORD, LIMITS, COUNTERS or RELEASE). */
   static final int FIRST = 4;
 
   private static final byte[] NAME_BYTES = StreamArguments.word(NAME);
@@ -29,8 +30,9 @@ public final class ReservedGroup {
   private ReservedGroup() {}
 
   /**
-   * Starts an effect on the key in argument 1; {@code arguments} is the number of arguments after
-   * the kind.
+   * Starts propagating an XACK on the reserved group, for the key in argument 1.
+   *
+   * @param arguments the number of arguments that follow the keyword {@code kind}
    */
   static Effects effect(Call call, String kind, int arguments) {
     return call.effect(FIRST + arguments)
@@ -41,7 +43,8 @@ public final class ReservedGroup {
   }
 
   /**
-   * Whether an XACK for a missing group is a reserved effect of this kind from a master or the AOF.
+   * Whether an XACK comes from a master or the AOF, names the reserved group, and has the given
+   * keyword and argument count.
    */
   static boolean isEffect(Call call, byte[] kind, int arguments) {
     return call.client().isMasterOrInternal()

@@ -40,14 +40,17 @@ final class StreamArguments {
     return lowerCase.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** {@code IDS numids id [id ...]} in COMMAND DOCS. */
+  /** Describes {@code IDS numids id [id ...]} for COMMAND DOCS. */
   static Argument idsArgument() {
     return Argument.block(
             "ids", Argument.of("numids", "integer"), Argument.of("id", "string").multiple())
         .after("IDS");
   }
 
-  /** The arguments for COMMAND DOCS, without those of Redis 8 if the server reports 7.0. */
+  /**
+   * Filters arguments for COMMAND DOCS: drops those added in Redis 8 if the server reports version
+   * 7.0.
+   */
   static Argument[] known(CommandTable table, Argument... all) {
     return Arrays.stream(all)
         .filter(each -> !table.version().isRedis70() || !each.since().startsWith("8."))
@@ -80,7 +83,7 @@ final class StreamArguments {
     return end < 0 ? text : text.substring(0, end);
   }
 
-  /** Whether an argument is this one character. */
+  /** Whether an argument consists of just the given character. */
   static boolean is(Call call, int argument, char character) {
     int length = textLength(call.address(argument), call.length(argument));
     return length == 1 && Memory.getByte(call.address(argument)) == character;
@@ -202,9 +205,8 @@ final class StreamArguments {
     return end;
   }
 
-  // Like Redis, accept a canonical non-negative integer, or any non-canonical form that strtoull
-  // fully consumes: leading whitespace, a plus sign, leading zeros, or a minus sign before leading
-  // zeros.
+  // Like Redis, accept a canonical non-negative integer. Also accept the other forms that strtoull
+  // parses: leading whitespace, a plus sign, leading zeros, or a minus sign before leading zeros.
 
   private static boolean isUnsigned(long address, int length) {
     if (Decimal.isLong(address, length)) {

@@ -19,7 +19,8 @@ public final class StreamCommands implements CommandGroup {
   /**
    * Creates the commands.
    *
-   * @param settings supplies the node limits, which bound the work of an approximate trim
+   * @param settings supplies the maximum size of stream nodes, which determines the default LIMIT
+   *     of an approximate trim
    */
   public StreamCommands(StreamType type, EncodingSettings settings, Scratch scratch) {
     this.scratch = scratch;

@@ -68,8 +68,9 @@ final class StreamEffects {
   }
 
   /**
-   * Propagates the group's read position. An entries-read counter that has wrapped, which XSETID
-   * can cause, is sent as unknown; otherwise replicas would reject the whole command.
+   * Propagates the group's read position as XGROUP SETID. XSETID can make the entries-read counter
+   * overflow. An overflowed counter is sent as unknown, because replicas would otherwise reject the
+   * command.
    */
   static void advanced(Call call, int key, long group) {
     call.effect(7)

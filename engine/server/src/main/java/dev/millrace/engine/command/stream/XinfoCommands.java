@@ -180,7 +180,9 @@ final class XinfoCommands implements CommandGroup {
     reply.integer(value);
   }
 
-  /** The number of consumers, excluding the placeholder that holds released entries. */
+  /**
+   * Counts a group's consumers, excluding the hidden consumer that holds entries released by XNACK.
+   */
   private long consumerCount(long stream, long group) {
     return StreamGroup.consumers(group)
         - (firstShown(stream, group) == groups.firstConsumer(stream, group) ? 0 : 1);

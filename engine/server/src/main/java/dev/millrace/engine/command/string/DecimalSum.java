@@ -5,9 +5,9 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Adds two everyday decimals exactly as {@link LongDouble} does, in 128-bit integer arithmetic and
- * without allocation. It declines any other text: exponents, very long digit strings, extreme
- * sizes.
+ * A fast path for adding two plain decimal numbers. It gives the same result as {@link LongDouble},
+ * but uses 128-bit integer arithmetic and does not allocate. Exponent notation, very long digit
+ * strings and extreme magnitudes are not supported.
  *
  * <p>A number is {@code ±significand · 2^exponent}, where the significand is 0 or has its highest
  * bit set.
@@ -18,7 +18,10 @@ public final class DecimalSum {
   private static final int WHOLE_DIGITS_MAX = 18;
   private static final int FRACTION_DIGITS_MAX = 19;
 
-  /** With a larger gap, the aligned sum would not fit 127 bits. */
+  /**
+   * Maximum difference between the operands' exponents. Beyond it, the aligned sum would not fit in
+   * 127 bits.
+   */
   private static final int EXPONENT_GAP_MAX = 62;
 
   private static final int TEXT_BYTES_MAX = 40;
@@ -26,7 +29,7 @@ public final class DecimalSum {
   private static final long[] TENS =
       LongStream.iterate(1, ten -> ten * 10).limit(FRACTION_DIGITS_MAX + 1).toArray();
 
-  /** One array of each length. */
+  /** Reusable result buffers for {@link #text}, indexed by length. */
   private final byte[][] texts =
       IntStream.rangeClosed(0, TEXT_BYTES_MAX).mapToObj(byte[]::new).toArray(byte[][]::new);
 
@@ -35,13 +38,13 @@ public final class DecimalSum {
   private long significand;
   private int exponent;
 
-  /** Begins with an integer. */
+  /** Sets the first operand to an integer. */
   public void set(long value) {
     isNegative = value < 0;
     round(0, Math.abs(value), 0);
   }
 
-  /** Begins with a text; false if it is declined. */
+  /** Parses the first operand from text. Returns false if the text is not a supported decimal. */
   public boolean set(long address, long length) {
     long end = address + length;
     isNegative = length > 0 && Memory.getByte(address) == '-';
@@ -63,7 +66,10 @@ public final class DecimalSum {
     return true;
   }
 
-  /** Adds a text; false if it or the sum is declined, after which the number is undefined. */
+  /**
+   * Parses a decimal and adds it to the current value. Returns false if the operand or the sum is
+   * not supported; the current value is then undefined.
+   */
   public boolean add(long address, long length) {
     boolean wasNegative = isNegative;
     long before = significand;
@@ -102,7 +108,7 @@ public final class DecimalSum {
     }
   }
 
-  /** The sum as {@link LongDouble#toString} writes it. The array is reused by a later call. */
+  /** Formats the sum like {@link LongDouble#toString}. Later calls reuse the returned array. */
   public byte[] text() {
     int point = significand == 0 ? 1 : -exponent;
     long whole = point < Long.SIZE ? significand >>> point : 0;
@@ -140,7 +146,7 @@ public final class DecimalSum {
     return at;
   }
 
-  /** {@code bits · 10^17 / 2^point}, rounded, for a point from 1 to 127. */
+  /** Returns {@code bits · 10^17 / 2^point}, rounded. {@code point} must be between 1 and 127. */
   private static long decimalFraction(long bits, int point) {
     long high = Math.unsignedMultiplyHigh(bits, TENS[LongDouble.FRACTION_DIGITS]);
     long low = bits * TENS[LongDouble.FRACTION_DIGITS];
@@ -152,12 +158,18 @@ public final class DecimalSum {
         : nearest(high >>> point, high << -point | (low == 0 ? 0 : 1));
   }
 
-  /** Rounds to nearest, ties to even; {@code rest} is the unsigned fraction of 2^64 beyond it. */
+  /**
+   * Rounds {@code value + rest / 2^64} to the nearest integer, ties to even. {@code rest} is
+   * unsigned.
+   */
   private static long nearest(long value, long rest) {
     return rest < 0 && (rest != Long.MIN_VALUE || (value & 1) != 0) ? value + 1 : value;
   }
 
-  /** Becomes {@code (high · 2^64 + low) · 2^scale}, rounded; {@code high} is below 2^63. */
+  /**
+   * Sets the value to {@code (high · 2^64 + low) · 2^scale}, rounded. {@code high} must be below
+   * 2^63.
+   */
   private void round(long high, long low, int scale) {
     if (high == 0) {
       int zeros = Long.numberOfLeadingZeros(low);
@@ -178,7 +190,10 @@ public final class DecimalSum {
     }
   }
 
-  /** Becomes {@code (high · 2^64 + low) / divisor}, rounded; {@code high} is below 2^62. */
+  /**
+   * Sets the value to {@code (high · 2^64 + low) / divisor}, rounded. {@code high} must be below
+   * 2^62.
+   */
   private void divide(long high, long low, long divisor) {
     if (divisor == 1 || (high | low) == 0) {
       round(high, low, 0);
@@ -191,7 +206,7 @@ public final class DecimalSum {
     long bottom = high == 0 ? 0 : low << shift;
     shift += high == 0 ? Long.SIZE : 0;
     if (Long.compareUnsigned(top, by) >= 0) {
-      // So that the quotient has exactly 64 bits.
+      // Halve the dividend so that the quotient has exactly 64 bits.
       bottom = top << -1 | bottom >>> 1;
       top >>>= 1;
       shift--;
@@ -204,7 +219,10 @@ public final class DecimalSum {
     setRounded(quotient, toHalf < 0 ? 0 : toHalf == 0 ? Long.MIN_VALUE : -1, divisorShift - shift);
   }
 
-  /** {@code (top · 2^32 + next) / by} for {@code top < by}: a step of Knuth's algorithm D. */
+  /**
+   * One step of long division (Knuth's algorithm D): returns {@code (top · 2^32 + next) / by}.
+   * Requires {@code top < by}.
+   */
   private static long quotientDigit(long top, long next, long by) {
     long digit = Math.min(Long.divideUnsigned(top, by >>> 32), LOW_HALF);
     long rest = top - digit * (by >>> 32);

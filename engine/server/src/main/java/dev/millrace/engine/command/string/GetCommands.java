@@ -160,7 +160,10 @@ final class GetCommands implements CommandGroup {
     }
   }
 
-  /** Only a master deletes expired keys; a replica waits for the master's DEL. */
+  /**
+   * Whether the expiry time has passed and this server should delete the key. A replica instead
+   * waits for its master's DEL.
+   */
   private static boolean isPast(Call call, long expireAt) {
     return expireAt <= call.nowMillis() && call.keyspace().expiryMode() == ExpiryMode.DELETE;
   }

@@ -170,7 +170,10 @@ final class IncrementExCommand implements CommandGroup {
     return keeps ? Database.KEEP_EXPIRY : asked;
   }
 
-  /** Signals the change and starts the SET effect. The caller adds the value. */
+  /**
+   * Marks the key as modified, publishes keyspace events, and starts the SET command to propagate.
+   * The caller appends the value.
+   */
   private static Effects stored(Call call, String event, long expireAt, boolean hadExpiry) {
     call.changed();
     call.keyChanged(1);

@@ -17,8 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.LongSupplier;
 
 /**
- * LCS: the longest common subsequence of two strings. Rejects the same inputs for which Redis's
- * table would exceed its memory limit.
+ * LCS: the longest common subsequence of two strings. For compatibility, inputs are rejected if
+ * Redis's LCS table for them would exceed {@code proto-max-bulk-len}.
  *
  * <p>Owned by: executor thread.
  */

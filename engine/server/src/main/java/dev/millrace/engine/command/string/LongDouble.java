@@ -29,7 +29,10 @@ public final class LongDouble {
   /** Exponent of the lowest bit of the largest finite number. */
   private static final int EXPONENT_MAX = 16383 - 63;
 
-  /** Beyond this decimal exponent, any input within the length limit underflows or overflows. */
+  /**
+   * Maximum decimal exponent. Beyond it, every input shorter than {@link #TEXT_BYTES_MAX}
+   * underflows or overflows.
+   */
   private static final int DECIMAL_EXPONENT_MAX = 2 * TEXT_BYTES_MAX;
 
   private static final int EXPONENT_DIGITS_MAX = 8;
@@ -97,7 +100,7 @@ public final class LongDouble {
         && (difference.infinite || difference.significand.signum() != 0);
   }
 
-  /** The product with a positive number. */
+  /** Multiplies this number by a positive factor. */
   public LongDouble times(long factor) {
     return infinite
         ? this
@@ -161,7 +164,7 @@ public final class LongDouble {
   }
 
   /**
-   * Rounds a positive number to the format.
+   * Rounds a positive number to x87 extended precision.
    *
    * @param inexact the sticky bit: the true value is greater, by less than one unit in the last
    *     place
@@ -289,7 +292,8 @@ public final class LongDouble {
     }
 
     private LongDouble binary(BigInteger value, int power) {
-      // Clamp to keep the shifts small; beyond the bound, any input is out of range anyway.
+      // Clamp the exponent to keep the shifts small. Any number with a more extreme exponent is out
+      // of range anyway.
       int bound = 2 * -EXPONENT_MIN + 4 * TEXT_BYTES_MAX;
       return rounded(negative, value, Math.max(-bound, Math.min(bound, power)), false);
     }

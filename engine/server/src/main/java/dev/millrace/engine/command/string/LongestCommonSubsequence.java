@@ -43,7 +43,7 @@ final class LongestCommonSubsequence implements AutoCloseable {
     return length;
   }
 
-  /** Whether the prefixes of a and b of these lengths end in the same byte. */
+  /** Whether byte {@code i} of string a equals byte {@code j} of string b, counting from 1. */
   boolean matches(long i, long j) {
     return Memory.getByte(a + i - 1) == Memory.getByte(b + j - 1);
   }
@@ -74,8 +74,8 @@ final class LongestCommonSubsequence implements AutoCloseable {
           row[c] = diagonal + 1;
         } else {
           row[c] = Math.max(above, left);
-          // The left cell drops the last byte of the string across; the cell above drops that of
-          // the other string.
+          // Mark the cell if dropping the last byte of a gives the longer LCS. That is the left
+          // cell if the row runs over a, otherwise the cell above.
           if (bits != null && (rowOverA ? left > above : above > left)) {
             mark(bits, cell);
           }

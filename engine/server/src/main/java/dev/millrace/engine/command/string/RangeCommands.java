@@ -174,7 +174,10 @@ final class RangeCommands implements CommandGroup {
     }
   }
 
-  /** A replica must accept any size that its master accepted, regardless of its own limit. */
+  /**
+   * Rejects a string that would exceed {@code proto-max-bulk-len}. Replicated commands are exempt,
+   * because a replica must accept whatever its master accepted.
+   */
   private void requireRoom(Call call, long before, long added) {
     long length = before + added;
     boolean overflows = length < before;

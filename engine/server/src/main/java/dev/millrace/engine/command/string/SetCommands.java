@@ -221,7 +221,10 @@ final class SetCommands implements CommandGroup {
         && Memory.equalAscii(call.address(3), call.length(3), PXAT);
   }
 
-  /** Checks the conditions, and writes any reply other than the final OK. */
+  /**
+   * Returns whether SET's conditions (NX, XX, IFEQ and so on) allow the write. Also replies with
+   * the old value for GET, or otherwise with null if a condition fails.
+   */
   private boolean mayStore(Call call) {
     boolean compares = options.comparison != Condition.NONE;
     long entry;
@@ -331,7 +334,7 @@ final class SetCommands implements CommandGroup {
     call.notify(KeyspaceEvents.STRING, "set", key);
   }
 
-  /** Stores a value; the {@code set} event is left to the caller. */
+  /** Stores a value without publishing the {@code set} keyspace event; the caller publishes it. */
   static void storeSilently(Call call, int key, int value, long expireAt) {
     int replaced = Overwrites.before(call, key);
     call.database()
@@ -353,7 +356,9 @@ final class SetCommands implements CommandGroup {
         expireAt);
   }
 
-  /** Starts a SET effect. The caller adds the value and calls {@link #endEffect}. */
+  /**
+   * Starts the SET command to propagate. The caller appends the value and calls {@link #endEffect}.
+   */
   static Effects beginEffect(Call call, int key, long expireAt) {
     int argc =
         expireAt == Database.NO_EXPIRY ? 3 : expireAt == Database.KEEP_EXPIRY ? 4 : SET_PXAT_ARGC;

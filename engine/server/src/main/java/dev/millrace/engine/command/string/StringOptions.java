@@ -71,12 +71,12 @@ final class StringOptions {
     read(call, 3, Form.SET);
   }
 
-  /** Reads MSETEX's options, which follow its pairs. */
+  /** Parses MSETEX's options, which follow the key/value pairs. */
   void readMultiSet(Call call, int from) {
     read(call, from, Form.MSETEX);
   }
 
-  /** The expiry options as COMMAND DOCS shows them, with one more alternative. */
+  /** Describes the choice of EX, PX, EXAT, PXAT or {@code other} for COMMAND DOCS. */
   static Argument expiration(Argument other) {
     return Argument.oneOf(
             "expiration",
@@ -105,8 +105,8 @@ final class StringOptions {
     for (int i = from; i < call.argc(); i++) {
       Expiry kind = kind(call, i);
       if (kind != Expiry.NONE) {
-        // If MSETEX repeats an expiry option, a master rewrites only the last one to PXAT, so allow
-        // mixed kinds.
+        // Allow mixed expiry options from a master: when MSETEX repeats one, the master rewrites
+        // only the last to PXAT.
         boolean free =
             expiry == Expiry.NONE || expiry == kind || call.client().isMasterOrInternal();
         if (!free || keepsExpiry || persists || i + 1 == call.argc()) {

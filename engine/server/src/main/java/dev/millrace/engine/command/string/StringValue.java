@@ -27,7 +27,7 @@ public final class StringValue {
     }
   }
 
-  /** The entry under a key argument, of any type, or 0. */
+  /** Looks up a key of any type for writing; returns its entry, or 0 if it is missing. */
   static long findForWrite(Call call, int key) {
     return call.database().findForWrite(call.address(key), call.length(key), call.keyHash(key));
   }
@@ -47,8 +47,8 @@ public final class StringValue {
   }
 
   /**
-   * Uses a zero-copy reply, except in scripts and transactions, where the server may read the reply
-   * itself.
+   * Replies with a large string without copying it. Scripts and transactions get a copy, because
+   * the server may read their replies itself.
    */
   private static void replyLarge(Call call, long entry) {
     long length = Entry.valueLength(entry);

@@ -11,7 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The conditions of SET and DELEX that compare a key's string, or its digest, with an argument.
+ * Evaluates IFEQ, IFNE, IFDEQ and IFDNE for SET and DELEX. These conditions compare an argument
+ * with a key's value or with the value's digest.
  *
  * <p>Owned by: executor thread.
  */

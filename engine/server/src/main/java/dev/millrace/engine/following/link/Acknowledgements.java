@@ -3,11 +3,11 @@ package dev.millrace.engine.following.link;
 import dev.millrace.backlog.Environment;
 
 /**
- * Decides when a replica sends {@code REPLCONF ACK}: once a second, and at once when the master is
- * waiting for it.
+ * Decides when a replica sends {@code REPLCONF ACK}: once a second, and immediately when the master
+ * is waiting for one.
  *
- * <p>Owned by: executor thread; {@link #sendSoon} by any, and {@link #command} and {@link
- * #awaitDue} by the sending thread.
+ * <p>Owned by: executor thread. Any thread may call {@link #sendSoon}. The thread that sends the
+ * ACKs calls {@link #command} and {@link #awaitDue}.
  */
 public final class Acknowledgements {
   private static final long PERIOD_MILLIS = 1000;
@@ -20,14 +20,17 @@ public final class Acknowledgements {
     this.due = new Wakeup(environment);
   }
 
-  /** Records how far the stream has been applied. */
+  /** Records the replication offset applied so far. */
   public void applied(long offset) {
     if (progress.applied(offset)) {
       sendSoon();
     }
   }
 
-  /** Records how far the stream has been fsynced; -1 without an AOF that a restart loads. */
+  /**
+   * Records the replication offset fsynced so far; -1 if there is no AOF that would survive a
+   * restart.
+   */
   public void durable(long offset) {
     if (progress.durable(offset)) {
       sendSoon();
@@ -42,8 +45,9 @@ public final class Acknowledgements {
   }
 
   /**
-   * The master has requested an ACK. The next {@link #applied} sends it, because an earlier one
-   * would lack the writes that came with the request. Another follows when those are on disk.
+   * Records that the master requested an ACK. The ACK is deferred to the next {@link #applied}
+   * call, so that it covers the writes received with the request. A second ACK follows once those
+   * writes are fsynced.
    */
   public void asked() {
     progress.asked();

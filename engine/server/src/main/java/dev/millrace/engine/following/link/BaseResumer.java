@@ -5,15 +5,20 @@ import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** What a follower offers that keeps a partial base between connections. Link's thread. */
+/**
+ * Callbacks that let a master link resume an interrupted full sync from a partially received base
+ * snapshot. Called on the master link thread.
+ */
 public interface BaseResumer {
-  /** What it holds of a base; null for nothing. */
+  /** Describes the partially received base snapshot, or returns null if there is none. */
   @Nullable BasePart heldPart() throws InterruptedException;
 
   /**
-   * The master sends a base from a position on: its beginning, or the end of the held part.
+   * Starts receiving a base snapshot, either from its first byte or from where an earlier transfer
+   * stopped.
    *
-   * @param id under which the stream goes on, which need not be the ID in the base's identity
+   * @param id the replication ID of the stream after the snapshot; it may differ from the ID in the
+   *     snapshot's identity
    */
   MasterLink.Copy copy(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException;

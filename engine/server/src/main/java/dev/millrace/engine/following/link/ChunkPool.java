@@ -6,11 +6,12 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pool of buffers for passing the replication stream to the executor. A queued buffer survives a
- * young GC, so allocating new buffers would fill the old generation and grow the Java heap to its
+ * A pool of buffers for passing the replication stream to the executor. Queued buffers survive
+ * young GCs. Without pooling, they would fill the old generation and grow the Java heap to its
  * limit (decision 0016).
  *
- * <p>L7: at most {@value #CHUNKS_MAX} are in use; beyond that the reading thread blocks.
+ * <p>At most {@value #CHUNKS_MAX} buffers are in use (law L7); beyond that the reading thread
+ * blocks.
  *
  * <p>Thread-safe.
  */

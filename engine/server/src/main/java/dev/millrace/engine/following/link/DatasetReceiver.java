@@ -13,7 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the RDBs of a link's full syncs, and passes them to the follower decompressed.
+ * Receives the RDB of each full sync on a master link, decompresses it, and passes it to the {@link
+ * MasterLink.Follower}.
  *
  * <p>Owned by: the master link thread; any thread may read the byte counts.
  */
@@ -42,12 +43,12 @@ final class DatasetReceiver {
     this.heard = heard;
   }
 
-  /** The length of the current dataset; -1 if it is unknown. */
+  /** The size of the RDB being received, or -1 if unknown. */
   long bytes() {
     return bytes;
   }
 
-  /** Bytes of the current dataset received so far. */
+  /** Bytes of the RDB received so far. */
   long bytesRead() {
     return bytesRead;
   }
@@ -60,7 +61,10 @@ final class DatasetReceiver {
     return usualMillis << Math.clamp(unloadableInARow - 1, 0, DOUBLINGS_MAX);
   }
 
-  /** Before PSYNC, reports any partially received base to the master. */
+  /**
+   * Tells the master about a partially received base snapshot, so that it can resume the transfer.
+   * Called before PSYNC.
+   */
   void offerResumption(MasterConnection open) throws IOException, InterruptedException {
     BaseResumer resumer = follower.resumer();
     offered = resumer == null ? null : resumer.heldPart();
@@ -69,7 +73,7 @@ final class DatasetReceiver {
     }
   }
 
-  /** Returns once the dataset is installed. */
+  /** Receives and loads the RDB of a full sync. Returns once the new dataset is installed. */
   void receive(MasterConnection from, DatasetPoint point) throws IOException, InterruptedException {
     bytesRead = 0;
     bytes = -1;
@@ -103,8 +107,8 @@ final class DatasetReceiver {
     try (MasterLink.Copy copy = resumer.copy(link, point.id(), start)) {
       RdbPayload payload = RdbPayload.announcedBy(from.line(), from, _ -> heard.run());
       try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-        // Use the header to detect compression: a resumed base could happen to start with envelope
-        // bytes.
+        // A payload of unknown length is compressed. Magic bytes cannot tell, because a resumed
+        // transfer may start with any bytes.
         ReadableByteChannel plain = payload.bytes() < 0 ? decoded : payload;
         copy.receive(new BaseInput(plain, start, this::progressed));
         copy.install();

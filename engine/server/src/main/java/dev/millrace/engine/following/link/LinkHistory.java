@@ -12,7 +12,7 @@ public final class LinkHistory {
   private long attemptsSinceLoss;
   private long earlierOutagesMillis;
 
-  /** 0 while the link is down. */
+  /** When the link came up; 0 while it is down. */
   private long upSinceMillis;
 
   private long lastLossMillis;
@@ -42,7 +42,7 @@ public final class LinkHistory {
     return upSinceMillis == 0 && lastLossMillis != 0 ? Math.max(0, nowMillis - lastLossMillis) : 0;
   }
 
-  /** Writes the INFO fields of Redis 8.2. */
+  /** Writes the link statistics that Redis 8.2 added to INFO. */
   public synchronized void write(InfoWriter out, long nowMillis) {
     out.field("master_current_sync_attempts", attemptsSinceLoss);
     out.field("master_total_sync_attempts", attempts);

@@ -3,11 +3,11 @@ package dev.millrace.engine.following.link;
 import java.io.IOException;
 
 /**
- * Verifies that the server at the master's address is the intended one. Addresses are reused, and a
- * sync with another server would replace the dataset. It runs on every connection, after
- * authentication and before anything is rolled back or requested.
+ * Verifies that the server at the master's address is the intended master. Addresses are reused,
+ * and a sync with the wrong server would replace the dataset. The check runs on every connection,
+ * after authentication and before any rollback or PSYNC.
  *
- * <p>Runs on: the link's thread, which may wait for replies.
+ * <p>Runs on: the master link thread, so it may block on replies.
  */
 @FunctionalInterface
 public interface MasterCheck {

@@ -180,13 +180,18 @@ public final class MasterConnection implements AutoCloseable {
     return text;
   }
 
-  /** The reply to HELLO, which lists the master's modules and which no ACL rule forbids. */
+  /**
+   * Sends HELLO and returns the reply, which lists the master's modules. ACL rules cannot forbid
+   * HELLO.
+   */
   public Reply askForHello() throws IOException {
     send("HELLO", "2");
     return replies.read();
   }
 
-  /** The fields of {@code INFO replication}; none if the master refuses it. */
+  /**
+   * Sends {@code INFO replication} and returns its fields; empty if the master rejects the command.
+   */
   Map<String, String> askForInfo() throws IOException {
     String info = askForText(INFO_BYTES_MAX, "INFO", "replication");
     Map<String, String> fields = new HashMap<>();

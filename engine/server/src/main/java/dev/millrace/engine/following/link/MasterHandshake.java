@@ -21,7 +21,7 @@ final class MasterHandshake {
   /**
    * Performs the handshake.
    *
-   * @param resumesBases whether the follower keeps a partial base between connections
+   * @param resumesBases whether this replica can resume an interrupted full sync
    * @return whether the master agreed to skip the dataset (repl-sync-less)
    * @throws IOException on an I/O error, or with the master's reply if it rejects us
    */
@@ -53,7 +53,7 @@ final class MasterHandshake {
     boolean withoutDataset = settings.syncLess() && askForNoDataset(open);
     List<String> words = new ArrayList<>(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
     if (settings.rdbChannel()) {
-      // The first name is used by Redis 8 and Millrace, the second by Valkey.
+      // Redis 8 and Millrace call this capability rdb-channel-repl; Valkey calls it dual-channel.
       words.addAll(List.of("capa", "rdb-channel-repl", "capa", "dual-channel"));
     }
     if (resumesBases) {
@@ -64,8 +64,9 @@ final class MasterHandshake {
   }
 
   /**
-   * Valkey sends hashes with expiring fields only on a connection that announces version 9 or
-   * later. Redis refuses the option, and the capability tells Millrace to keep its own format.
+   * Announces version 9, because Valkey sends hashes with expiring fields only to version 9 or
+   * later. A Redis master rejects the option, which is harmless. {@code capa millrace} tells a
+   * Millrace master to keep its own format.
    */
   static void announceVersion(MasterConnection open) throws IOException {
     String _ = open.ask("REPLCONF", "version", "9.0.0", "capa", "millrace");

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A master's replication history, queried before PSYNC so that a replica that is ahead can find the
- * divergence point. A stock server reports one previous ID in INFO; Millrace reports all of them
- * through {@code MILLRACE HISTORY}.
+ * A master's replication history. A replica queries it before PSYNC to find the divergence point,
+ * in case the replica is ahead. Redis and Valkey report one previous ID in INFO; Millrace reports
+ * all previous IDs through {@code MILLRACE HISTORY}.
  *
  * @param history the master's replication IDs
  * @param heldFrom the oldest offset that the master can serve
@@ -32,7 +32,7 @@ public record MasterHistory(
   /** Callbacks that run before PSYNC, on the master link thread. */
   public interface Reader {
     /**
-     * Checks the master before PSYNC, and may send its own requests.
+     * Checks the master before PSYNC. The implementation may send commands on the connection.
      *
      * @throws IOException with the reason if the link should retry later
      */
@@ -100,7 +100,8 @@ public record MasterHistory(
       return null;
     }
     ReplicationId second = ReplicationId.tryParse(fields.getOrDefault("master_replid2", ""));
-    // Redis reports the 1-based offset of the first byte that is not shared.
+    // Subtract 1, because second_repl_offset is the 1-based offset of the first byte after the
+    // previous ID's history.
     long shared = number(fields, "second_repl_offset") - 1;
     List<Earlier> earlier =
         second == null || shared < 0 || second.equals(id)
@@ -110,7 +111,10 @@ public record MasterHistory(
     return new MasterHistory(history, heldFrom(fields), offset, isReplica);
   }
 
-  /** The oldest offset in the master's backlog, if it has one, or in a Millrace master's AOF. */
+  /**
+   * Returns the oldest offset that the master can serve, from its backlog or (for Millrace) from
+   * its AOF.
+   */
   private static long heldFrom(Map<String, String> fields) {
     long memory = number(fields, "repl_backlog_first_byte_offset") - 1;
     long log = number(fields, "log_first_byte_offset") - 1;

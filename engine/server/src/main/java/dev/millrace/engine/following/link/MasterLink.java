@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  *                    (RDB on a second connection while the stream is buffered)
  * </pre>
  *
- * <p>L7: at most {@value ChunkPool#CHUNKS_MAX} chunks are queued for the executor. Beyond that,
- * reading stops, which applies TCP backpressure to the master.
+ * <p>At most {@value ChunkPool#CHUNKS_MAX} chunks are queued for the executor (law L7). Beyond
+ * that, reading stops, which applies TCP backpressure to the master.
  *
  * <p>Owned by: its own thread; any thread may call the accessors and {@link #close}.
  */
@@ -65,12 +65,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     void receive(ReadableByteChannel rdb) throws IOException, InterruptedException;
 
     /**
-     * Replaces the live dataset with the complete copy, from whose offset replication continues
-     * (L5).
+     * Replaces the live dataset with the fully received one. Replication continues from the new
+     * dataset's offset (law L5).
      */
     void install() throws IOException, InterruptedException;
 
-    /** Discards the copy unless it was installed. */
+    /** Discards the received dataset unless it was installed. */
     @Override
     void close() throws IOException;
   }
@@ -81,8 +81,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     Position position(MasterLink link) throws InterruptedException;
 
     /**
-     * Whether the link must reconnect after a failover in order to run {@link #vet}, which a
-     * failover skips.
+     * Whether the link must reconnect after PSYNC FAILOVER. A failover handshake skips {@link
+     * #vet}, so only a reconnect runs that check.
      */
     default boolean mustVetAfterFailover(MasterConnection open) throws IOException {
       return false;
@@ -105,14 +105,14 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     Copy copy(MasterLink link, ReplicationId id, long offset, long bytes)
         throws IOException, InterruptedException;
 
-    /** Returns null if full syncs cannot be resumed. */
+    /** The callbacks for resuming an interrupted full sync, or null if that is not supported. */
     default @Nullable BaseResumer resumer() {
       return null;
     }
 
     /**
-     * Delivers the next stream bytes. {@code done} must run once they are applied; it releases the
-     * array for reuse.
+     * Delivers the next bytes of the replication stream. Once they are applied, the implementation
+     * must run {@code done} to release the array for reuse.
      */
     void apply(MasterLink link, byte[] bytes, int length, Runnable done);
   }
@@ -145,15 +145,15 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final Acknowledgements acks;
   private final AtomicReference<@Nullable Map<String, String>> fullSync = new AtomicReference<>();
 
-  // Set after a legacy SYNC. Such a master does not understand ACKs, and would reply to them in the
-  // stream.
+  // Set if the master supports only legacy SYNC. ACKs must not be sent then, because its error
+  // replies would end up in the stream.
   private volatile boolean bySync;
 
   // Set if the master agreed to send an empty dataset in a full sync (repl-sync-less).
   private volatile boolean withoutDataset;
 
-  // Set if we applied bytes from a frame that proved corrupt (L5), or on the follower's request.
-  // Link thread only.
+  // Set by requireFullSync(), or if we applied bytes from a compressed frame that proved corrupt
+  // (law L5). Link thread only.
   private boolean needsFullSync;
 
   /** Creates an unconnected link; call {@link #start} to connect. */
@@ -181,7 +181,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /**
-   * Makes the link request its peer's promotion with PSYNC FAILOVER. Call before {@link #start}.
+   * Makes the link send PSYNC FAILOVER, which asks the peer to become the master. Call before
+   * {@link #start}.
    */
   public void askForFailover() {
     failover = true;
@@ -265,7 +266,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   public void close() {
     closed = true;
     breakOff();
-    // Wake the reader, because the executor releases no chunks while clients are paused.
+    // Wake the link thread if it is waiting for a buffer. The executor releases none while clients
+    // are paused.
     chunks.close();
     closing.signal();
     acks.sendSoon();
@@ -286,13 +288,13 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return withoutDataset;
   }
 
-  /** Whether the stream has begun, and is compressed. */
+  /** Whether a compressed replication stream is being received. */
   public boolean isCompressed() {
     StreamInput input = stream;
     return input != null && input.isCompressed();
   }
 
-  /** Stream bytes buffered until the full sync has been loaded. */
+  /** Bytes of the replication stream that are buffered while a full sync loads. */
   public long streamAheadBytes() {
     StreamAhead kept = channel.streamAhead();
     return kept == null ? 0 : kept.bytesKept();
@@ -408,8 +410,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /**
-   * Marks the link as up. Called only after the stream buffered during a full sync is drained,
-   * because the replica lacks old writes until then.
+   * Marks the link as up. After a full sync, this happens only once the buffered replication stream
+   * is drained, because the replica is out of date until then.
    */
   private void connected(MasterConnection open) {
     if (state != State.CONNECTED) {
@@ -509,7 +511,10 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     needsFullSync = false;
   }
 
-  /** Passes the stream to the follower until it ends or the link is closed. */
+  /**
+   * Passes the replication stream to the {@link Follower} until the input ends or the link is
+   * closed.
+   */
   private void receive(StreamAhead.Source from) throws IOException, InterruptedException {
     while (!closed) {
       byte[] chunk = chunks.take();

@@ -4,7 +4,7 @@ import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import java.nio.file.Path;
 
-/** The current settings of a {@link MasterLink}. Any thread. */
+/** The current settings of a {@link MasterLink}. May be read from any thread. */
 public interface MasterLinkSettings {
   int timeoutSeconds();
 
@@ -42,7 +42,8 @@ public interface MasterLinkSettings {
   long retryMillis();
 
   /**
-   * Whether the master's commits wait for this replica. If so, it reports every fsync immediately.
+   * Whether replication is synchronous. If so, this replica reports every fsync immediately,
+   * because the master's commits wait for it.
    */
   boolean isSynchronous();
 

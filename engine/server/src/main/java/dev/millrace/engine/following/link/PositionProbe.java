@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the master once a second where its stream ends. It has a connection of its own, because on
- * the link a reply would wait behind the very stream whose lag is to be measured.
+ * Polls the master's replication offset once a second, to measure lag. The probe uses a separate
+ * connection, because on the master link a reply would queue behind the replication stream.
  *
- * <p>Owned by: its own thread; {@link #received} and {@link #close} are for any.
+ * <p>Owned by: its own thread. Any thread may call {@link #received} and {@link #close}.
  */
 public final class PositionProbe implements AutoCloseable {
   public static final long PERIOD_MILLIS = 1000;
@@ -25,17 +25,23 @@ public final class PositionProbe implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PositionProbe.class);
   private static final int TIMEOUT_SECONDS = 5;
 
-  /** A Sentinel closes all client connections when it reconfigures a server: that is no failure. */
+  /**
+   * Consecutive failures that go unreported. One is normal, because a Sentinel closes all client
+   * connections when it reconfigures a server.
+   */
   private static final int FAILURES_TOLERATED = 1;
 
-  /** Each refusal is an error in the master's statistics, and an entry in its ACL log. */
+  /**
+   * Retry delay after the master rejects the query. It is long because each rejection adds to the
+   * master's error statistics and ACL log.
+   */
   private static final long REFUSED_PAUSE_MILLIS = 30_000;
 
-  /** Is called on the probe's thread. */
+  /** Receives the probe's results, on the probe's thread. */
   public interface Listener {
     void sampled(DataAge.Sample sample);
 
-    /** The master seems to be alive, but repeatedly gives no sample. */
+    /** Called when the master seems alive but its offset repeatedly cannot be queried. */
     void failed(String cause);
   }
 
@@ -51,7 +57,7 @@ public final class PositionProbe implements AutoCloseable {
   private int failuresInARow;
   private long sampledNanos;
 
-  /** A probe beside {@code link} that is not started yet. */
+  /** Creates a probe for the master of {@code link}. Call {@link #start} to begin polling. */
   public PositionProbe(
       ReplicaOf master, MasterLinkSettings settings, LinkStatus link, Listener listener) {
     this.environment = settings.machine().environment();
@@ -66,7 +72,7 @@ public final class PositionProbe implements AutoCloseable {
     environment.newThread("master-probe", this::run).start();
   }
 
-  /** The replica has the stream up to {@code offset}. */
+  /** Records the replication offset that this replica has received, for use in the next query. */
   public void received(long offset) {
     receivedOffset = offset;
   }
@@ -82,7 +88,9 @@ public final class PositionProbe implements AutoCloseable {
     }
   }
 
-  /** Returns the pause before the next connection. */
+  /**
+   * Connects and polls until a query fails. Returns the delay in milliseconds before reconnecting.
+   */
   private long probeUntilFailure() throws InterruptedException {
 
     try (MasterConnection open = connect()) {
@@ -102,7 +110,8 @@ public final class PositionProbe implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       boolean isSilence =
           e instanceof SocketTimeoutException || e instanceof NoRouteToHostException;
-      // If the link is silent too, the master may be gone, and the age rightly grows.
+      // Do not report a timeout if the master link is silent too. The master may be down, so the
+      // data age should keep growing.
       if (!isSilence
           || link.heardNanos() - sampledNanos > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
         failed(e.toString());

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a master on one connection where its stream ends: by {@code REPLCONF position}, or by {@code
- * INFO replication} if it does not know that.
+ * Queries a master's replication offset over a given connection. Uses {@code REPLCONF position},
+ * and falls back to {@code INFO replication} if that is not supported.
  *
  * <p>Owned by: the thread that reads the connection.
  */
@@ -30,9 +30,10 @@ public final class PositionQuery {
   }
 
   /**
-   * Asks; null if the master refuses both commands.
+   * Queries the master's offset; returns null if the master rejects both REPLCONF and INFO.
    *
-   * @param ownOffset a Millrace master also says how long ago its stream ended there
+   * @param ownOffset this replica's offset; a Millrace master also reports how long ago it was at
+   *     that offset
    */
   public DataAge.@Nullable Sample ask(long ownOffset) throws IOException {
     long askedNanos = environment.nanoTime();
@@ -47,12 +48,15 @@ public final class PositionQuery {
     return position == null ? null : new DataAge.Sample(position, ownOffset, askedNanos);
   }
 
-  /** Whether the last reply came from a Millrace that knows {@code REPLCONF position}. */
+  /** Whether the master answered {@code REPLCONF position}, which only Millrace supports. */
   public boolean isAnsweredByMillrace() {
     return dialect == Dialect.REPLCONF;
   }
 
-  /** The position in the fields of INFO. A replica's offset says nothing about its own age. */
+  /**
+   * Extracts the replication ID and offset from INFO fields. If the server is itself a replica, the
+   * age of that offset is unknown.
+   */
   static @Nullable StreamPosition of(Map<String, String> info) {
     ReplicationId id = ReplicationId.tryParse(info.getOrDefault("master_replid", ""));
     long end = MasterHistory.number(info, "master_repl_offset");

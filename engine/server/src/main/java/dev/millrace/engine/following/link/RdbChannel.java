@@ -8,15 +8,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replica's side of a full sync over two connections: the dataset comes by a second one, while
- * the stream after it comes by the first one and is buffered.
+ * The replica's side of a full sync over two connections. The RDB arrives on a second connection.
+ * Meanwhile, the replication stream arrives on the main connection and is buffered.
  *
- * <p>Owned by: the link's thread; {@link #connection} and {@link #streamAhead} are for any.
+ * <p>Owned by: the master link thread. Any thread may call {@link #connection} and {@link
+ * #streamAhead}.
  */
 final class RdbChannel {
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
 
-  /** Takes the dataset, and returns once it is installed. */
+  /** Receives and loads the RDB, returning once the new dataset is installed. */
   @FunctionalInterface
   interface Receiver {
     void receive(MasterConnection from, DatasetPoint point)
@@ -30,9 +31,9 @@ final class RdbChannel {
   private volatile @Nullable StreamAhead ahead;
 
   /**
-   * Not in use yet.
+   * Creates an unconnected channel.
    *
-   * @param heard called after each read of the stream
+   * @param heard called after each read of the replication stream
    */
   RdbChannel(MasterLinkSettings settings, BooleanSupplier isLinkClosed, Runnable heard) {
     this.settings = settings;
@@ -40,21 +41,23 @@ final class RdbChannel {
     this.heard = heard;
   }
 
-  /** The second connection, while it is in use. */
+  /** The connection that carries the RDB, or null if no transfer is running. */
   @Nullable MasterConnection connection() {
     return connection;
   }
 
-  /** The stream that has been buffered, until it is {@link #forgetStreamAhead forgotten}. */
+  /**
+   * The replication stream buffered during the RDB transfer; null after {@link #forgetStreamAhead}.
+   */
   @Nullable StreamAhead streamAhead() {
     return ahead;
   }
 
   /**
-   * Receives the dataset, and closes the second connection.
+   * Receives the RDB on the {@code second} connection and then closes that connection.
    *
-   * @param stream the input of the first connection
-   * @param invitation what the master answered to PSYNC
+   * @param stream the replication stream on the first connection
+   * @param invitation the master's reply to PSYNC
    */
   void receive(
       MasterConnection first,
@@ -92,7 +95,10 @@ final class RdbChannel {
     }
   }
 
-  /** Frees the buffer. The first connection must be closed, or the buffer must have ended. */
+  /**
+   * Frees the buffered replication stream. Buffering must have ended, or the main connection must
+   * be closed.
+   */
   void forgetStreamAhead() {
     StreamAhead kept = ahead;
     ahead = null;

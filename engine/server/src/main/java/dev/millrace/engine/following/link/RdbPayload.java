@@ -76,12 +76,15 @@ final class RdbPayload implements ReadableByteChannel {
     return n;
   }
 
-  /** The end of the buffered bytes known to be RDB data; the last bytes may be the EOF mark. */
+  /**
+   * Returns the buffer index up to which the bytes are certainly RDB data. Later bytes may be part
+   * of the EOF mark.
+   */
   private int deliverableEnd() {
     return bytes >= 0 || markSeen ? filled : Math.max(start, filled - MARK_BYTES);
   }
 
-  /** Reads until there is something to deliver; false at the end. */
+  /** Reads until RDB data is available; returns false at the end of the RDB. */
   private boolean fill() throws IOException {
     if (bytes >= 0) {
       if (bytesReceived == bytes) {
@@ -100,8 +103,8 @@ final class RdbPayload implements ReadableByteChannel {
       filled -= start;
       start = 0;
       take(BUFFER_BYTES);
-      // The master waits for our first acknowledgement before it sends more, so that nothing
-      // follows the mark in the same read.
+      // The EOF mark is always at the end of a read, because the master sends nothing more until
+      // our first ACK.
       int end = filled - MARK_BYTES;
       if (end >= 0 && Arrays.equals(buffer, end, filled, mark, 0, MARK_BYTES)) {
         markSeen = true;

@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
 /**
  * The applied and fsynced offsets that this replica reports to its master.
  *
- * <p>Owned by: executor thread; {@link #ack} any thread.
+ * <p>Owned by: executor thread. Any thread may call {@link #ack}.
  */
 public final class ReplicaProgress {
   private static final long NOT_AWAITED = Long.MAX_VALUE;
@@ -16,7 +16,7 @@ public final class ReplicaProgress {
   private final BooleanSupplier acksEveryFsync;
   private volatile long appliedOffset;
 
-  // -1 while a restart would find nothing to load on disk.
+  // The fsynced offset; -1 if there is no AOF that a restart would load.
   private volatile long durableOffset = -1;
 
   // The offset to acknowledge as soon as it is fsynced.
@@ -68,10 +68,11 @@ public final class ReplicaProgress {
     awaited = AS_APPLIED;
   }
 
-  /** The command that reports both offsets to the master. */
+  /** Builds the REPLCONF ACK command that reports the applied and fsynced offsets. */
   public String[] ack() {
     List<String> words = new ArrayList<>(List.of("REPLCONF", "ACK", Long.toString(appliedOffset)));
-    // A master ignores the pairs that it does not know.
+    // FACK and WRITABLE are safe to send, because a master ignores ACK options that it does not
+    // know.
     long durable = durableOffset;
     if (durable >= 0) {
       words.addAll(List.of("FACK", Long.toString(durable)));

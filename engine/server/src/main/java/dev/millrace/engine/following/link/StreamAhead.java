@@ -13,12 +13,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Buffers the replication stream in a file while the RDB of a full sync is still loading. The file
- * is unlinked and disappears with the process: a crash also loses the dataset, so the stream is
- * requested again.
+ * is unlinked, because it need not survive a crash: the loading dataset is lost too, and the stream
+ * is requested again.
  *
- * <p>L7: when the file reaches its limit, reading stops and the master keeps the rest in its AOF.
+ * <p>When the file reaches its size limit (law L7), reading stops and the master keeps the rest in
+ * its AOF.
  *
- * <p>Threads: a dedicated thread reads from the master; the link's thread consumes the buffer.
+ * <p>Threads: a dedicated thread reads from the master; the master link thread consumes the buffer.
  */
 final class StreamAhead implements AutoCloseable {
   /** A byte source. Reads between 1 and {@code length} bytes, or returns -1 at EOF. */
@@ -119,7 +120,10 @@ final class StreamAhead implements AutoCloseable {
     }
   }
 
-  /** Skips newlines until the stream starts at the snapshot point, which may take a long time. */
+  /**
+   * Waits for the first byte of the replication stream, skipping keepalive newlines. The wait may
+   * be long, because the stream starts only at the master's snapshot.
+   */
   private int firstBytes(byte[] chunk) throws IOException, InterruptedException {
     while (!isClosed()) {
       try {
@@ -129,7 +133,7 @@ final class StreamAhead implements AutoCloseable {
           return n;
         }
       } catch (SocketTimeoutException e) {
-        // The RDB connection detects a dead master.
+        // Keep waiting. If the master is dead, the RDB connection will time out.
         LOG.debug("no replication stream received yet");
       }
     }

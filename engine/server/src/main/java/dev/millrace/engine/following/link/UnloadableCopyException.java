@@ -13,7 +13,7 @@ public final class UnloadableCopyException extends IOException {
     super(message, cause);
   }
 
-  /** Whether the RDB is intact, and holds a value of a type that this server lacks. */
+  /** Whether the load failed because of an unsupported value type rather than corruption. */
   boolean isUnsupported() {
     return ValueFormatException.isUnsupportedType(this);
   }

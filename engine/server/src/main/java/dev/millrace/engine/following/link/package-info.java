@@ -1,6 +1,6 @@
 /**
- * A replica's connection to its master: the handshake, the RDB payload, the stream and
- * acknowledgements. It passes bytes on, and knows nothing of the dataset.
+ * A replica's connection to its master: the handshake, the RDB payload, the replication stream and
+ * acknowledgements. This package only transports bytes and never accesses the dataset.
  */
 @NullMarked
 package dev.millrace.engine.following.link;

@@ -4,7 +4,10 @@ import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
-/** A non-blocking socket on its way from a {@link Listener} to a driver of the same transport. */
+/**
+ * A newly accepted non-blocking socket, passed from a {@link Listener} to a {@link Driver} of the
+ * same transport.
+ */
 public sealed interface AcceptedSocket {
   /** The client's address; null for a Unix socket. */
   @Nullable InetSocketAddress remote();
@@ -15,12 +18,12 @@ public sealed interface AcceptedSocket {
   /** The file descriptor; -1 where the transport hides it. */
   int descriptor();
 
-  /** A socket of io_uring or epoll. */
+  /** A socket for the io_uring or epoll transport. */
   record Native(
       int descriptor, @Nullable InetSocketAddress remote, @Nullable InetSocketAddress local)
       implements AcceptedSocket {}
 
-  /** A socket of NIO. */
+  /** A socket for the NIO transport. */
   record Nio(
       SocketChannel channel, @Nullable InetSocketAddress remote, @Nullable InetSocketAddress local)
       implements AcceptedSocket {

@@ -6,15 +6,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Polls the sockets of one event loop and drives their links' receives and sends.
+ * Polls the sockets of one event loop, and performs the receives and sends of each {@link Link}.
  *
- * <p>Owned by: the event loop, from {@link #start} on; {@link #wake} any thread.
+ * <p>Owned by: the event loop, once {@link #start} is called. Any thread may call {@link #wake}.
  */
 public abstract class Driver {
   /** The maximum size of one {@link Endpoint#received} call. */
   public static final int RECEIVE_BYTES = 64 * 1024;
 
-  /** The maximum number of bytes that a link delivers after it was paused. */
+  /**
+   * The maximum number of bytes that a {@link Link} may still deliver after receiving is paused.
+   */
   public static final int OVERRUN_BYTES = 96 * 1024;
 
   /** Limits the sockets served per poll, to keep replies prompt and data in the CPU cache. */
@@ -23,9 +25,9 @@ public abstract class Driver {
   /** How long a poll waits if no socket is ready. */
   public enum Wait {
     NEVER,
-    /** For a millisecond. */
+    /** Waits for up to a millisecond. */
     BRIEFLY,
-    /** Until {@link #wake}. */
+    /** Waits until a socket is ready or {@link #wake} is called. */
     INDEFINITELY
   }
 
@@ -37,10 +39,10 @@ public abstract class Driver {
   /** Binds the driver to the calling thread. */
   public void start() {}
 
-  /** The link of a socket that was accepted by this driver's transport. */
+  /** Creates the {@link Link} for a socket that this driver's transport accepted. */
   public abstract Link link(AcceptedSocket socket);
 
-  /** Whether {@link Link#send} only queues the bytes, so that the next poll has work to do. */
+  /** Whether {@link Link#send} only queues the bytes, leaving the actual send to the next poll. */
   public boolean sendsInPoll() {
     return false;
   }
@@ -55,8 +57,8 @@ public abstract class Driver {
   }
 
   /**
-   * Ends the current or the next wait. The lock keeps a late caller from writing to a descriptor
-   * that was closed and reused.
+   * Wakes the event loop from its current or next poll. Synchronized so that a call racing with
+   * {@link #close} cannot write to a reused descriptor.
    *
    * @return false once the driver is closed
    */
@@ -72,7 +74,7 @@ public abstract class Driver {
     List.copyOf(links).forEach(Link::close);
   }
 
-  /** Whether any link is open, or closed without its endpoint being notified yet. */
+  /** Whether any link is still open or has yet to call {@link Endpoint#closed}. */
   public final boolean hasLinks() {
     return !links.isEmpty();
   }
@@ -87,7 +89,9 @@ public abstract class Driver {
     links.add(link);
   }
 
-  /** The link's socket is closed, and the kernel no longer reads its endpoint's memory. */
+  /**
+   * Called once a link's socket is closed and the kernel no longer reads the link's send buffers.
+   */
   final void released(SocketLink link) {
     released.add(link);
   }

@@ -16,13 +16,17 @@ public interface Endpoint {
   void inputEnded();
 
   /**
-   * Lists the bytes to send next. They must stay in place until {@link #sent} or {@link #closed}.
+   * Adds the memory ranges to send next to {@code into}. The memory must stay valid until {@link
+   * #sent} or {@link #closed} is called.
    */
   void unsent(Spans into);
 
   /** Reports that {@code bytes} of the unsent data were written to the socket. */
   void sent(long bytes);
 
-  /** The last call: the socket is closed, by {@link Link#close} or after an error. */
+  /**
+   * Called when the socket has been closed, by {@link Link#close} or after an error. No other
+   * callback follows.
+   */
   void closed();
 }

@@ -81,7 +81,8 @@ final class EpollDriver extends NativeDriver<EpollDriver.EpollLink> {
   }
 
   /**
-   * A socket with no events of interest is removed from epoll, which would keep reporting errors.
+   * A socket served by epoll. It is deregistered while it awaits no events, because epoll would
+   * otherwise keep reporting its errors.
    */
   final class EpollLink extends NativeLink {
     private int interest;
@@ -127,7 +128,8 @@ final class EpollDriver extends NativeDriver<EpollDriver.EpollLink> {
 
     @Override
     void release() {
-      // close() does not remove a socket from epoll while a duplicate descriptor exists.
+      // Deregister explicitly, because close() does not remove a socket from epoll while a
+      // duplicate descriptor exists.
       watch();
       closeDescriptor();
     }

@@ -12,28 +12,32 @@ public interface Link {
   /** The addresses and the descriptor of the socket. */
   AcceptedSocket socket();
 
-  /** Starts receiving. Called once, before everything below. */
+  /** Starts receiving. Must be called once, before any other method except {@link #socket}. */
   void begin(Endpoint endpoint);
 
   /**
-   * Pauses or resumes receiving (L7). Up to {@link Driver#OVERRUN_BYTES} may still be delivered
-   * after a pause.
+   * Pauses or resumes receiving, for backpressure (law L7). Up to {@link Driver#OVERRUN_BYTES} may
+   * still be delivered after a pause.
    */
   void receiving(boolean wanted);
 
-  /** Sends the endpoint's {@link Endpoint#unsent} bytes as the socket takes them. */
+  /**
+   * Starts sending the bytes listed by {@link Endpoint#unsent}, and continues whenever the socket
+   * is writable.
+   */
   void send();
 
   /**
-   * A second descriptor of the socket, which the caller writes to and closes. {@link #close} ends
-   * the connection for both. Empty if bytes cannot bypass this link.
+   * Duplicates the socket's descriptor for direct writes. The caller must close the duplicate.
+   * {@link #close} ends the connection for both descriptors. Returns empty if direct writes are
+   * impossible, as with TLS or NIO.
    */
   OptionalInt lendDescriptor() throws IOException;
 
   /**
-   * Closes the socket without waiting for room in it; a {@link #send} just before still gets one
-   * attempt. {@link Endpoint#closed} follows, but never within this call. A second call does
-   * nothing.
+   * Closes the socket without waiting for it to become writable. A preceding {@link #send} is still
+   * attempted once. {@link Endpoint#closed} is called later, never from within this method. A
+   * second call does nothing.
    */
   void close();
 }

@@ -26,7 +26,10 @@ final class Linux {
 
   private Linux() {}
 
-  /** Whether this is a system whose structure layouts and constants are known here. */
+  /**
+   * Whether this is Linux on x86-64 or arm64, the platforms whose struct layouts and constants this
+   * package uses.
+   */
   static boolean isThisSystem() {
     return System.getProperty("os.name").equals("Linux")
         && Set.of("amd64", "aarch64").contains(System.getProperty("os.arch"));

@@ -10,9 +10,9 @@ import java.util.function.Supplier;
  */
 public interface Listener {
   /**
-   * TCP keepalive timing. As in Redis, the probes together take as long as the idle time.
+   * TCP keepalive timing. As in Redis, the probe interval is a third of the idle time.
    *
-   * @param idleSeconds {@code tcp-keepalive}; 0 turns it off
+   * @param idleSeconds {@code tcp-keepalive}; 0 disables keepalive
    */
   record KeepAlive(int idleSeconds) {
     static final int PROBES = 3;
@@ -46,6 +46,8 @@ public interface Listener {
   /** Makes the current and every later {@link #accept} fail. */
   void interrupt();
 
-  /** Frees the socket, after {@link #interrupt} and once no thread accepts. */
+  /**
+   * Closes the socket. Call only after {@link #interrupt}, once no thread is in {@link #accept}.
+   */
   void close();
 }

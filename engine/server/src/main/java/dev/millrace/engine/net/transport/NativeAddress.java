@@ -43,7 +43,10 @@ final class NativeAddress {
   private static final int SCOPE = 24;
   private static final int PATH_BYTES_MAX = 107;
 
-  /** The size of {@code struct sockaddr_un}, the largest; other families accept this length too. */
+  /**
+   * The size of {@code struct sockaddr_un}, the largest address struct. The kernel accepts this
+   * length for the other families too.
+   */
   private static final int BYTES = 110;
 
   private final MemorySegment struct = Arena.ofAuto().allocate(BYTES, Long.BYTES);
@@ -80,7 +83,8 @@ final class NativeAddress {
   }
 
   /**
-   * Falls back to IPv4 on a kernel without IPv6; returns false unless this is the IPv6 wildcard.
+   * Turns the IPv6 wildcard into the IPv4 wildcard, for a kernel without IPv6. Returns false for
+   * any other address.
    */
   boolean narrowWildcardToIpv4() {
     if (wildcard) {
@@ -113,7 +117,10 @@ final class NativeAddress {
     return BYTES;
   }
 
-  /** The address of a {@code socklen_t} that holds the capacity, for a call that fills this. */
+  /**
+   * Returns a pointer to a {@code socklen_t} set to the struct's size, for calls such as {@code
+   * accept} that fill the struct.
+   */
   long capacity() {
     length.set(JAVA_INT, 0, BYTES);
     return length.address();

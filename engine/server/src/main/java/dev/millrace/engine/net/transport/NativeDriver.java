@@ -9,8 +9,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The base class of the io_uring and epoll drivers: links by descriptor, an eventfd to wake the
- * loop, and direct sends.
+ * The base class of the io_uring and epoll drivers. It maps descriptors to links, wakes the event
+ * loop through an eventfd, and implements direct sends.
  *
  * <p>Owned by: its event loop.
  *
@@ -29,10 +29,13 @@ abstract sealed class NativeDriver<L extends NativeLink> extends Driver
   private static final int MSGHDR_BYTES = 64;
   private static final int IOVEC_BYTES = 16;
 
-  /** Where the loop's system calls leave errno. */
+  /** Receives errno from the event loop's system calls. */
   final MemorySegment errno = SystemCall.newCallState();
 
-  /** An edge-triggered eventfd that is never read, which saves a system call per wake-up. */
+  /**
+   * The eventfd that wakes the event loop. It is edge-triggered and never read, which saves a
+   * system call per wake-up.
+   */
   final int wakeUp;
 
   private final MemorySegment wakersErrno = SystemCall.newCallState();
@@ -63,14 +66,14 @@ abstract sealed class NativeDriver<L extends NativeLink> extends Driver
     return descriptor < links.length ? (L) links[descriptor] : null;
   }
 
-  /** Closes the link's descriptor. No kernel request may still refer to it. */
+  /** Closes the link's descriptor. All kernel requests on the descriptor must have completed. */
   final void closeDescriptor(NativeLink link) {
     links[link.descriptor] = null;
     Linux.CLOSE.call(errno, link.descriptor, 0, 0, 0);
     released(link);
   }
 
-  /** Sends with one system call; returns the bytes taken, or a negative errno. */
+  /** Sends with one system call. Returns the number of bytes sent, or a negative errno. */
   final long sendNow(int descriptor, Spans ranges) {
     int count = ranges.count();
     if (count == 1) {

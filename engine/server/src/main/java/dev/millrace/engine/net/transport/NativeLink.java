@@ -59,7 +59,8 @@ abstract class NativeLink extends SocketLink {
 
   final void closeDescriptor() {
     if (lent) {
-      // The other descriptor would keep the connection open.
+      // Shut down explicitly, because the duplicate from lendDescriptor() would keep the connection
+      // open.
       shutdown(Linux.SHUT_RDWR);
     }
     driver.closeDescriptor(this);

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A listening socket whose clients go to io_uring or epoll.
+ * A listening socket for the io_uring and epoll transports.
  *
  * <p>Threads: see {@link Listener}.
  */
@@ -82,7 +82,7 @@ final class NativeListener implements Listener {
     }
   }
 
-  /** As in Redis, a socket that refuses an option is still served. */
+  /** Sets a socket option. As in Redis, a failure is ignored. */
   private void set(int socket, Option option, int to) {
     value.set(ValueLayout.JAVA_INT, 0, to);
     SETSOCKOPT.call(socket, option.level, option.number, value.address(), Integer.BYTES, 0);

@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The portable transport: Java's socket channels under Netty's selector loop. It copies replies
- * once more than the others, has no descriptor to lend, and sees no hang-up while input is paused.
+ * The portable transport, based on Java's socket channels and Netty's selector loop. Unlike the
+ * native transports, it makes an extra copy of replies, exposes no file descriptor, and cannot
+ * detect a hang-up while input is paused.
  *
  * <p>Owned by: its event loop.
  */

@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A listening socket whose clients go to NIO.
+ * A listening socket for the NIO transport.
  *
  * <p>Threads: see {@link Listener}.
  */

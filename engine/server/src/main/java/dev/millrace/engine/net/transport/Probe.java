@@ -12,17 +12,21 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Tries a native driver on a pair of sockets. A sandbox or a seccomp filter may allow creating an
- * io_uring or an epoll instance and refuse its use; the server would then be ready and never reply.
+ * Tests a native driver on a socket pair. A sandbox or seccomp filter may allow creating an
+ * io_uring or epoll instance but block its use. Without this test, the server would start normally
+ * and never reply.
  *
- * <p>Owned by: a thread of its own, because a driver is bound to the thread that starts it.
+ * <p>Owned by: a dedicated thread, because a driver is bound to the thread that starts it.
  */
 final class Probe implements Endpoint {
   private static final SystemCall SOCKETPAIR = SystemCall.returningInt("socketpair");
   private static final int AF_UNIX = 1;
   private static final int SOCK_STREAM = 1;
 
-  /** Polls are counted, not timed, so that a stalled machine does not fail the probe. */
+  /**
+   * The probe's timeout, as a number of polls. A time limit could fail spuriously if the machine
+   * stalls.
+   */
   private static final int POLLS_MAX = 1000;
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.lang.invoke.VarHandle;
 
 /**
- * The buffers from which the kernel picks one when a socket has bytes, so that an idle connection
- * holds none. They form buffer group 0 of a {@link Ring}.
+ * The io_uring provided buffers of a {@link Ring} (buffer group 0). The kernel picks a buffer only
+ * when data arrives, so an idle connection holds none.
  *
  * <p>Owned by: the ring's thread.
  */
@@ -15,7 +15,10 @@ final class ProvidedBuffers implements AutoCloseable {
   static final int COUNT = 128;
   static final int BYTES = 32 * 1024;
 
-  /** Not a power of two, or the first bytes of all buffers would share a few cache sets. */
+  /**
+   * Distance between buffers. It is not a power of two, because the starts of all buffers would
+   * then compete for a few CPU cache sets.
+   */
   private static final int STRIDE = BYTES + 192;
 
   private static final int REGISTER_PBUF_RING = 22;
@@ -24,7 +27,7 @@ final class ProvidedBuffers implements AutoCloseable {
   private static final int REG_ENTRIES = 8;
   private static final int REG_BYTES = 40;
 
-  // struct io_uring_buf; the ring's tail lies in the reserved field of the first one.
+  // struct io_uring_buf. The buffer ring's tail is stored in the reserved field of the first entry.
   private static final int LEN = 8;
   private static final int ID = 12;
   private static final int TAIL = 14;

@@ -102,7 +102,7 @@ final class Ring implements AutoCloseable {
               | SETUP_DEFER_TASKRUN);
       descriptor =
           (int) Linux.require("io_uring_setup", SYSCALL.call(IO_URING_SETUP, SUBMISSIONS, p));
-      // The array of indices follows the completions.
+      // In the mapping, the submission index array comes after the completion entries.
       int array = Memory.getInt(p + SQ_OFF_ARRAY);
       Mapping first = null;
       try {
@@ -138,7 +138,7 @@ final class Ring implements AutoCloseable {
     register(REGISTER_ENABLE_RINGS, 0, 0);
   }
 
-  /** Queues a request and returns its address; its other fields are zero. */
+  /** Queues a submission entry (SQE) and returns its address. Fields not given here are zeroed. */
   long submission(int opcode, int file, long userData) {
     while (unsubmitted == SUBMISSIONS) {
       submit();
@@ -154,7 +154,9 @@ final class Ring implements AutoCloseable {
     return entry;
   }
 
-  /** Submits the queued requests without processing earlier ones. */
+  /**
+   * Submits the queued requests without running the kernel's deferred work for earlier requests.
+   */
   void submit() {
     if (unsubmitted > 0) {
       enter(0, 0);
@@ -172,7 +174,7 @@ final class Ring implements AutoCloseable {
     VarHandle.releaseFence();
     Memory.putInt(completionHeadAt, completionHead);
     Memory.putInt(submissionTailAt, submissionTail);
-    // The last parameter is the size of the signal mask; the kernel ignores it without a mask.
+    // io_uring_enter's last parameter, the signal mask size, is omitted because no mask is passed.
     long result = SYSCALL.call(errno, IO_URING_ENTER, descriptor, unsubmitted, awaited, flags, 0);
     if (result >= 0) {
       unsubmitted -= (int) result;
@@ -187,7 +189,10 @@ final class Ring implements AutoCloseable {
     return any;
   }
 
-  /** The address of the oldest completion, valid until the next call of another method. */
+  /**
+   * Removes the oldest completion entry and returns its address. The address is valid until another
+   * method is called.
+   */
   long takeCompletion() {
     long entry = completions + (long) CQE_BYTES * (completionHead & (COMPLETIONS - 1));
     completionHead++;

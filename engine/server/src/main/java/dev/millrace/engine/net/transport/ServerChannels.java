@@ -7,14 +7,16 @@ import java.net.SocketAddress;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.ServerSocketChannel;
 
-/** Binds Java's listening sockets to the same addresses as the native transports do. */
+/**
+ * Binds Java NIO server sockets, interpreting addresses in the same way as the native transports.
+ */
 public final class ServerChannels {
   private ServerChannels() {}
 
   /**
-   * A blocking channel that listens on a TCP or Unix address.
+   * Opens a blocking channel that listens on a TCP or Unix address.
    *
-   * @param ipv6Only whether the IPv6 wildcard leaves IPv4 to other sockets
+   * @param ipv6Only whether the IPv6 wildcard excludes IPv4
    */
   public static ServerSocketChannel bind(SocketAddress address, boolean ipv6Only, int backlog)
       throws IOException {
@@ -42,7 +44,10 @@ public final class ServerChannels {
     }
   }
 
-  /** Java has no such option, so it is set on the channel's descriptor. */
+  /**
+   * Sets {@code IPV6_V6ONLY} directly on the channel's descriptor, because Java has no API for that
+   * option.
+   */
   private static void restrictToIpv6(ServerSocketChannel channel) throws IOException {
     if (!Linux.isThisSystem()) {
       throw new IOException("an IPv6-only wildcard needs Linux; list the IPv6 addresses instead");

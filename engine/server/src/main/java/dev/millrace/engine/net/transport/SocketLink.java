@@ -6,8 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The transport-independent part of a link: tracks the endpoint's demand and the socket's
- * readiness. Subclasses make the system calls and report their results here.
+ * The transport-independent part of a {@link Link}. It tracks whether the {@link Endpoint} wants to
+ * receive or send, and whether the socket is ready. Subclasses make the system calls and report the
+ * results to this class.
  *
  * <p>Owned by: its event loop.
  */
@@ -27,7 +28,7 @@ abstract class SocketLink implements Link {
     IDLE,
     /** The result of {@link #transmit} is outstanding. */
     SENDING,
-    /** Waits for room in the socket. */
+    /** Waiting for the socket to become writable. */
     BLOCKED
   }
 
@@ -49,11 +50,12 @@ abstract class SocketLink implements Link {
   abstract void watch();
 
   /**
-   * Sends without waiting for room, and calls {@link #transmitted} or {@link #fail}, maybe later.
+   * Starts a non-blocking send. Reports the result through {@link #transmitted} or {@link #fail},
+   * possibly asynchronously.
    */
   abstract void transmit(Spans spans);
 
-  /** Closes the socket and calls {@link Driver#released}, maybe later. */
+  /** Closes the socket and calls {@link Driver#released}, possibly asynchronously. */
   abstract void release();
 
   @Override
@@ -117,7 +119,10 @@ abstract class SocketLink implements Link {
     return input == Input.WANTED && !closing;
   }
 
-  /** While input is paused, only a hang-up shows that the peer is gone. */
+  /**
+   * Whether to watch for a hang-up event. That is needed while input is paused, because no read
+   * would see the EOF.
+   */
   final boolean awaitsHangUp() {
     return input == Input.PAUSED && !hungUp && !closing;
   }

@@ -3,17 +3,24 @@ package dev.millrace.engine.net.transport;
 import java.lang.foreign.MemorySegment;
 
 /**
- * The ranges of memory for one send, in order. One instance serves all links of an event loop.
+ * An ordered list of memory ranges for one gathering send. All sockets of an event loop share one
+ * instance.
  *
  * <p>Owned by: that event loop.
  */
 public final class Spans {
   static final int COUNT_MAX = 64;
 
-  /** Bounds the time for which one socket keeps the loop in a system call. */
+  /**
+   * Maximum bytes per send, so that one socket cannot keep the event loop in a system call for
+   * long.
+   */
   private static final int BYTES_MAX = 1 << 20;
 
-  /** Unchecked, because a span may lie in memory that the server's allocator does not know. */
+  /**
+   * Unchecked access to the whole address space, because a range may lie outside the server's own
+   * allocations.
+   */
   private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
   private final long[] addresses = new long[COUNT_MAX];
@@ -26,7 +33,7 @@ public final class Spans {
     bytes = 0;
   }
 
-  /** Appends as much of a range as fits; returns whether another may follow. */
+  /** Appends as much of a range as fits. Returns whether there is room for another range. */
   public boolean add(long address, int length) {
     if (length > 0) {
       addresses[count] = address;
@@ -37,12 +44,15 @@ public final class Spans {
     return count < COUNT_MAX && bytes < BYTES_MAX;
   }
 
-  /** The bytes of all ranges. */
+  /** The total length of all ranges. */
   public int bytes() {
     return bytes;
   }
 
-  /** Copies the bytes after the first {@code skip}, at most {@code most}; returns how many. */
+  /**
+   * Copies up to {@code most} bytes to {@code target}, skipping the first {@code skip} bytes.
+   * Returns the number copied.
+   */
   public int copy(int skip, long target, int most) {
     int toSkip = skip;
     int copied = 0;

@@ -8,10 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The chosen way to drive sockets, with a driver for each event loop.
+ * The selected I/O mechanism (io_uring, epoll or NIO), with one driver per event loop.
  *
  * @param kind never {@link TransportChoice#AUTO}
- * @param drivers each to be started, and closed at the end, by a thread of its own
+ * @param drivers each must be started and closed by its own event loop thread
  */
 public record Transport(TransportChoice kind, List<Driver> drivers, Binder binder) {
   private static final Logger LOG = LoggerFactory.getLogger(Transport.class);
@@ -25,7 +25,7 @@ public record Transport(TransportChoice kind, List<Driver> drivers, Binder binde
   /**
    * Opens the transport.
    *
-   * @throws IOException if it was chosen by name and is not available
+   * @throws IOException if an explicitly configured transport is not available
    */
   public static Transport open(TransportChoice choice, int loops) throws IOException {
     if (choice == TransportChoice.AUTO) {
@@ -37,7 +37,8 @@ public record Transport(TransportChoice kind, List<Driver> drivers, Binder binde
       if (choice == TransportChoice.IO_URING
           && e instanceof Linux.CallFailedException call
           && call.errno() == Linux.EINVAL) {
-        // Existing configurations may specify io_uring on kernels that lack the features we need.
+        // Fall back instead of failing, because existing configurations may specify io_uring on
+        // kernels that are too old.
         LOG.warn("io-transport io_uring needs Linux 6.1 or later; using epoll");
         return openExactly(TransportChoice.EPOLL, loops);
       }

@@ -8,8 +8,8 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 
 /**
- * io_uring: one system call submits the sends of many sockets and collects their next requests.
- * {@link UringLink} has the requests of one socket.
+ * The io_uring transport. One system call submits the sends of many sockets and collects their
+ * incoming data. {@link UringLink} manages the operations of one socket.
  *
  * <p>Owned by: its event loop.
  */
@@ -36,17 +36,18 @@ final class UringDriver extends NativeDriver<UringLink> {
     TIMER,
     CANCEL;
 
-    @SuppressWarnings("EnumOrdinal") // it never leaves the process
+    @SuppressWarnings("EnumOrdinal") // the ordinal is never persisted
     int number() {
       return ordinal();
     }
   }
 
-  /** How long a receive stays in the kernel. */
+  /** Whether an io_uring receive stays armed after it has delivered data. */
   enum Receives {
     /**
-     * Until {@link UringLink#RECEIVE_QUOTA_BYTES} are received. Linux 6.17 added that limit;
-     * without it a multishot receive could not apply backpressure (L7).
+     * The receive stays armed until {@link UringLink#RECEIVE_QUOTA_BYTES} have arrived. This needs
+     * the byte limit added in Linux 6.17; without it, a multishot receive could not apply
+     * backpressure (law L7).
      */
     MULTISHOT,
     SINGLE
@@ -57,9 +58,9 @@ final class UringDriver extends NativeDriver<UringLink> {
   private final Ring ring;
 
   /**
-   * FIFO of links waiting to receive again, after using up their quota or finding no free buffer.
-   * The kernel checks waiting sockets only in {@link #enter}, which runs when no completions are
-   * left. Resubmitting receives immediately would starve those sockets.
+   * FIFO of links whose receive must be resubmitted, because it reached its byte limit or found no
+   * free buffer. Resubmitting immediately would starve other sockets: the kernel checks those only
+   * in {@link #enter}, which runs once no completions are left.
    */
   private final ArrayDeque<UringLink> turns = new ArrayDeque<>();
 
@@ -130,7 +131,8 @@ final class UringDriver extends NativeDriver<UringLink> {
   }
 
   private void enter(Wait wait) {
-    // Every buffer is free again.
+    // All completions are processed, so every receive buffer is free and queued links can receive
+    // again.
     int left = RECEIVES_PER_POLL;
     while (left > 0 && !turns.isEmpty()) {
       left -= turns.remove().takeTurn();
@@ -163,12 +165,18 @@ final class UringDriver extends NativeDriver<UringLink> {
     }
   }
 
-  /** A link keeps its descriptor until its last request has completed. */
+  /**
+   * Looks up the link for a completion. The link always exists, because it stays registered until
+   * its last request completes.
+   */
   private UringLink link(int descriptor) {
     return Objects.requireNonNull(linkOf(descriptor));
   }
 
-  /** Queues a request; returns its address, for the caller to fill in the rest. */
+  /**
+   * Queues a submission entry and returns its address, so that the caller can set the remaining
+   * fields.
+   */
   long submit(Request request, int opcode, int descriptor) {
     return ring.submission(opcode, descriptor, userData(request, descriptor));
   }

@@ -5,18 +5,20 @@ import dev.millrace.engine.net.transport.UringDriver.Receives;
 import dev.millrace.engine.net.transport.UringDriver.Request;
 
 /**
- * The io_uring requests of one socket. A send never waits in the kernel, so the endpoint's memory
- * is read only during the submitting call. A pause cancels nothing: the receive is not renewed.
+ * Manages the io_uring requests of one socket. Sends are non-blocking, so the kernel reads the send
+ * buffer only during the submitting call. Pausing input does not cancel the current receive; the
+ * receive is just not resubmitted.
  *
  * <p>Owned by: its event loop.
  */
 final class UringLink extends NativeLink {
-  /** A multishot receive ends with the buffer that reaches this many bytes. */
+  /** Byte limit of one multishot receive. The last buffer may overshoot it. */
   static final int RECEIVE_QUOTA_BYTES = Driver.OVERRUN_BYTES - ProvidedBuffers.BYTES;
 
   /**
-   * The share of {@link Driver#RECEIVES_PER_POLL} charged to a link that is likely to use its full
-   * quota again. This leaves buffers for other links, which would otherwise queue behind it.
+   * How many of the {@link Driver#RECEIVES_PER_POLL} are charged to a socket whose last receive
+   * reached its byte limit. Such a socket will probably fill several buffers again, so the higher
+   * cost leaves buffers for other sockets.
    */
   private static final int BULK_TURN_COST = 4;
 
@@ -29,7 +31,7 @@ final class UringLink extends NativeLink {
 
   private final UringDriver driver;
 
-  /** One bit for each request in the kernel. */
+  /** Bit mask of the kinds of io_uring request that are in flight for this socket. */
   private int inFlight;
 
   private Receives lastReceive = Receives.SINGLE;
@@ -54,7 +56,8 @@ final class UringLink extends NativeLink {
   void watch() {
     if (awaitsInput() && !awaitsTurn && !isInFlight(Request.RECEIVE)) {
       if (driver.receives() == Receives.MULTISHOT) {
-        // An immediate receive would drain this socket ahead of the sockets already waiting.
+        // Queue up for fairness. Receiving immediately would drain this socket ahead of those
+        // already waiting.
         awaitTurn();
       } else {
         submitReceive();
@@ -76,7 +79,10 @@ final class UringLink extends NativeLink {
     driver.enqueue(this);
   }
 
-  /** Resubmits this link's receive; returns its cost against the poll's budget. */
+  /**
+   * Resubmits this link's receive. Returns how much it counts toward {@link
+   * Driver#RECEIVES_PER_POLL}.
+   */
   int takeTurn() {
     awaitsTurn = false;
     if (awaitsInput()) {
@@ -101,7 +107,8 @@ final class UringLink extends NativeLink {
   @Override
   void transmit(Spans ranges) {
     if (ranges.count() > 1) {
-      // With this much data, the copy costs far more than a separate system call.
+      // Several ranges mean a large reply, so send it directly. The extra system call is cheap
+      // compared with copying the data.
       sendReturned(driver.sendNow(descriptor, ranges));
       return;
     }
@@ -112,7 +119,7 @@ final class UringLink extends NativeLink {
     Memory.putInt(entry + Ring.SQE_OP_FLAGS, Linux.MSG_DONTWAIT | Linux.MSG_NOSIGNAL);
   }
 
-  /** A completion of the receive; more follow if its flags say so. */
+  /** Handles a receive completion. The CQE_F_MORE flag means that the receive is still armed. */
   void received(long address, int result, int flags) {
     if (result == -ENOBUFS) {
       awaitTurn();
@@ -121,8 +128,8 @@ final class UringLink extends NativeLink {
     } else if (result > 0 || !isClosing()) {
       receiveReturned(address, result);
     }
-    // Retire last, so that a pause or close by the endpoint is seen before the receive is
-    // resubmitted.
+    // Resubmit the receive only after the callback above, because the endpoint may have paused or
+    // closed the link.
     if ((flags & UringDriver.CQE_F_MORE) == 0) {
       usedQuota = result > 0 && lastReceive == Receives.MULTISHOT;
       retire(Request.RECEIVE);
@@ -131,18 +138,19 @@ final class UringLink extends NativeLink {
     }
   }
 
-  /** The completion of a request other than the receive. */
+  /** Handles the completion of any request other than a receive. */
   void completed(Request request, int result, int flags) {
     if ((flags & UringDriver.CQE_F_MORE) != 0) {
-      // From the multishot poll below. Its final completion, after the cancel, signals writability.
+      // This event is from the multishot poll submitted below. Cancel it once the socket is
+      // writable; its final completion then resumes sending.
       if (result != Linux.RDHUP || isClosing()) {
         driver.cancel(request, descriptor);
       }
     } else if (isClosing()) {
       retire(request);
     } else if (request == Request.ROOM && result == Linux.RDHUP) {
-      // io_uring reports a half-closed peer to every new poll, so another plain one would spin.
-      // A multishot poll reports it once, and then sleeps until the socket changes.
+      // After a half-close, every new io_uring poll completes at once with RDHUP, so one-shot polls
+      // would spin. A multishot poll reports RDHUP once, then waits for the next change.
       driver.submitMultishotPoll(Request.ROOM, descriptor, Linux.OUT);
     } else {
       inFlight &= ~bit(request);
@@ -159,8 +167,8 @@ final class UringLink extends NativeLink {
 
   private void hangUpCompleted() {
     if (isInFlight(Request.RECEIVE)) {
-      // Some kernels leave a multishot receive waiting if the last bytes and the end of the
-      // connection woke it together. This wakes it again.
+      // Wake the receive. Some kernels leave a multishot receive hanging if the last data and the
+      // EOF arrive together.
       shutdown(Linux.SHUT_RD);
     }
     peerHungUp();
@@ -175,13 +183,16 @@ final class UringLink extends NativeLink {
     }
   }
 
-  /** Runs at the close, and again after each request that was still in flight. */
+  /**
+   * Closes the descriptor once no request is in flight. Called on close, and again as each
+   * remaining request completes.
+   */
   @Override
   void release() {
     if (inFlight == 0) {
       closeDescriptor();
     } else if (!isInFlight(Request.SEND)) {
-      // Completes the receive and the polls.
+      // Shutting down the socket forces the pending receive and polls to complete.
       shutdown(Linux.SHUT_RDWR);
     }
   }

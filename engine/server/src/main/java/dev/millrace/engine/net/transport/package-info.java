@@ -1,11 +1,12 @@
 /**
- * Moves bytes between sockets and memory, and knows nothing about their meaning (decision 0032).
+ * Moves bytes between sockets and memory without interpreting them (decision 0032).
  *
  * <p>A {@link dev.millrace.engine.net.transport.Transport} provides a {@code Listener} for each
  * address and a {@code Driver} for each event loop. The driver turns an accepted socket into a
- * {@code Link}, which reports to an {@code Endpoint}. {@code SocketLink} has the rules that all
+ * {@code Link}, which reports to an {@code Endpoint}. {@code SocketLink} has the logic that all
  * transports share; {@code UringDriver}, {@code EpollDriver} and {@code NioDriver} make the system
- * calls. The first two call Linux through the FFM API and allocate nothing per request.
+ * calls. The io_uring and epoll drivers call Linux through the FFM API and allocate nothing per
+ * request.
  */
 @NullMarked
 package dev.millrace.engine.net.transport;
