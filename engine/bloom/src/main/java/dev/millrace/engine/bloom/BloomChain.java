@@ -53,7 +53,7 @@ final class BloomChain {
 
   private BloomChain() {}
 
-  /** A chain without filters. */
+  /** Allocates a Bloom filter that has no sub-filters yet. */
   static long create(SlabAllocator memory, int options, int growth) {
     long chain = memory.allocate(HEAD_BYTES);
     Memory.putLong(chain, 0);
@@ -124,12 +124,18 @@ final class BloomChain {
     return Memory.getLong(filter(chain, index) + ARRAY);
   }
 
-  /** The size of a filter's bit array in bytes; {@link #shorten} reduces it during lazy freeing. */
+  /**
+   * The size of a sub-filter's bit array in bytes. {@link #shorten} reduces the size during lazy
+   * freeing.
+   */
   static long arrayBytes(long chain, int index) {
     return bits(chain, index) / 8;
   }
 
-  /** Records that a bit array's tail was freed; a size of 0 removes the last filter. */
+  /**
+   * Records a bit array's remaining size after its tail was freed. A size of 0 removes the
+   * sub-filter, which must be the last.
+   */
   static void shorten(long chain, int index, long bytes) {
     Memory.putLong(filter(chain, index) + BITS, bytes * 8);
     if (bytes == 0) {
@@ -157,16 +163,18 @@ final class BloomChain {
   }
 
   /**
-   * The first filter's error rate, chosen so that the whole chain stays below the requested rate.
+   * The first sub-filter's error rate, chosen so that all sub-filters together stay below the
+   * requested rate.
    */
   static double firstError(double error, int options) {
     return (options & OPTION_NO_SCALING) != 0 ? error : error * TIGHTENING;
   }
 
   /**
-   * Appends an empty filter.
+   * Appends an empty sub-filter.
    *
-   * @return the chain, which may have moved; 0, with nothing changed, if the filter is too large
+   * @return the chain's address, which may have changed; or 0 if the sub-filter would be too large,
+   *     leaving the chain unchanged
    */
   static long extend(SlabAllocator memory, long chain, long capacity, double error) {
     long bits = bitsFor(capacity, error);
@@ -199,7 +207,10 @@ final class BloomChain {
     return moved;
   }
 
-  /** Appends the next filter once the last one is full; returns 0 if it would be too large. */
+  /**
+   * Appends the next sub-filter, for when the last one is full. Returns 0 if the new sub-filter
+   * would be too large.
+   */
   static long grow(SlabAllocator memory, long chain) {
     int last = filters(chain) - 1;
     // A loaded filter may have an expansion of 0.

@@ -67,9 +67,9 @@ public final class BloomCommands implements CommandGroup {
   private boolean creates;
 
   /**
-   * The commands.
+   * Creates the commands.
    *
-   * @param scratch holds the header that BF.SCANDUMP gives; the caller closes it
+   * @param scratch a buffer for BF.SCANDUMP's header; the caller closes it
    */
   public BloomCommands(BloomType blooms, Scratch scratch) {
     this.blooms = blooms;
@@ -229,15 +229,18 @@ public final class BloomCommands implements CommandGroup {
   }
 
   /**
-   * Once a filter was skipped, a replayed addition to a missing key may belong to it, and a part of
-   * a filter would give false negatives. So a new filter is propagated with its BF.RESERVE.
+   * Creates a filter implicitly, on a server that skipped unsupported filters while loading. A
+   * replayed add to a missing key is refused: the key may be a skipped filter, and a partial filter
+   * would give false negatives. A client's add is therefore propagated with an explicit BF.RESERVE
+   * before it.
    */
   private long createBesideSkipped(Call call) {
     if (call.isReplayed()) {
       SkippedKeys.refuseMissing(call);
       return create(call);
     }
-    // BF.RESERVE takes no expansion for a filter that does not scale.
+    // Use the default expansion for a non-scaling filter, because BF.RESERVE rejects EXPANSION with
+    // NONSCALING.
     expansion = scales ? expansion : BloomType.DEFAULT_GROWTH;
     long entry = create(call);
     Effects reserve =

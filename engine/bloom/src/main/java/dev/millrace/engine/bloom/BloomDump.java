@@ -48,7 +48,9 @@ final class BloomDump {
     }
   }
 
-  /** Creates an empty chain from a header; returns 0 if the header is invalid. */
+  /**
+   * Creates an empty Bloom filter from a BF.SCANDUMP header; returns 0 if the header is invalid.
+   */
   static long readHeader(SlabAllocator memory, long header, long bytes) {
     if (bytes < HEAD_BYTES) {
       return 0;

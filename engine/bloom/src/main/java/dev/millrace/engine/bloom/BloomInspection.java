@@ -28,7 +28,10 @@ final class BloomInspection implements CommandGroup {
   private static final CommandError TOO_BIG =
       CommandError.ofData("ERR invalid chunk - Too big for current filter");
 
-  /** RedisBloom returns up to 16 MiB per chunk; smaller chunks block the executor for less time. */
+  /**
+   * The maximum BF.SCANDUMP chunk size. Smaller than RedisBloom's 16 MiB, so that each call blocks
+   * the executor for less time.
+   */
   private static final long PIECE_BYTES_MAX = 1024 * 1024;
 
   private static final byte[] EMPTY = {};

@@ -26,7 +26,7 @@ final class BloomRdb {
 
   private final SlabAllocator memory;
 
-  /** The chain being loaded, which moves as it grows. */
+  /** The address of the {@link BloomChain} being loaded. It can change as sub-filters are added. */
   private long loading;
 
   BloomRdb(SlabAllocator memory) {
@@ -37,7 +37,7 @@ final class BloomRdb {
     save(chain, to, i -> saveArray(chain, i, to));
   }
 
-  /** As {@link #save}, with the large bit arrays page by page. */
+  /** Like {@link #save}, but writes large bit arrays incrementally, page by page. */
   Walk startSaving(long chain, BlockWalks walks, SliceSink to) {
     WalkSequence arrays = new WalkSequence();
     save(
@@ -71,7 +71,7 @@ final class BloomRdb {
       ModuleRdb.writeUnsigned(to, BloomChain.hashes(chain, i));
       ModuleRdb.writeDouble(to, BloomChain.bitsPerItem(chain, i));
       ModuleRdb.writeUnsigned(to, BloomChain.bits(chain, i));
-      ModuleRdb.writeUnsigned(to, 0); // the bit count is not a power of two
+      ModuleRdb.writeUnsigned(to, 0); // log2 of the bit count; 0 means not rounded to a power of two
       ModuleRdb.beginString(to);
       saveArray.accept(i);
       ModuleRdb.writeUnsigned(to, BloomChain.items(chain, i));

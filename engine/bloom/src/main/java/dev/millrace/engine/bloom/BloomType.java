@@ -40,7 +40,10 @@ final class BloomType implements ModuleType {
   private static final int CHAIN = 0;
   private static final int INLINE_BYTES = 8;
 
-  /** Bit arrays are freed in pieces of this size, each counting as one unit of effort. */
+  /**
+   * Lazy freeing releases bit arrays in chunks of this size. Each chunk counts as 1 in {@link
+   * #freeEffort}.
+   */
   private static final long PIECE_BYTES = 256 * 1024;
 
   // The sizes of RedisBloom's structs, which BF.INFO includes in the reported size.
@@ -67,14 +70,14 @@ final class BloomType implements ModuleType {
     return Entry.type(entry) == entryType;
   }
 
-  /** Refuses a value of another type; an absent key (0) passes. */
+  /** Throws WRONGTYPE unless the entry is a Bloom filter or the key is missing (0). */
   void require(long entry) {
     if (entry != 0 && !isFilter(entry)) {
       throw CommandError.WRONG_TYPE;
     }
   }
 
-  /** Whether a first filter of this size can be made. */
+  /** Whether a new filter with these parameters would stay within the size limit. */
   boolean canCreate(long capacity, double error, boolean scales) {
     int options = scales ? 0 : BloomChain.OPTION_NO_SCALING;
     return BloomChain.bitsFor(capacity, BloomChain.firstError(error, options)) > 0;
@@ -121,7 +124,7 @@ final class BloomType implements ModuleType {
     NO,
     /** The filter is full and does not scale. */
     FULL,
-    /** The filter is full and a further one would be too large. */
+    /** The filter is full, and another sub-filter would be too large. */
     TOO_LARGE
   }
 
@@ -233,7 +236,10 @@ final class BloomType implements ModuleType {
     BloomDump.writeHeader(chain(entry), to);
   }
 
-  /** The sub-filter that contains a position in the concatenated bit arrays; -1 if past the end. */
+  /**
+   * The index of the sub-filter that contains a dump position, or -1 if past the end. Positions
+   * count bytes across all bit arrays.
+   */
   int filterAt(long entry, long position) {
     long chain = chain(entry);
     long before = 0;
@@ -246,17 +252,19 @@ final class BloomType implements ModuleType {
     return -1;
   }
 
-  /** The bytes from a position to the end of its filter's bit array. */
+  /**
+   * The number of bytes from a BF.SCANDUMP position to the end of the given sub-filter's bit array.
+   */
   long bytesFrom(long entry, int filter, long position) {
     return startOf(entry, filter) + BloomChain.arrayBytes(chain(entry), filter) - position;
   }
 
-  /** The address of the byte at a position. */
+  /** The memory address of the byte at a BF.SCANDUMP position. */
   long addressAt(long entry, int filter, long position) {
     return BloomChain.array(chain(entry), filter) + position - startOf(entry, filter);
   }
 
-  /** Overwrites bytes of a filter's bit array from a position on. */
+  /** Overwrites part of a bit array with a BF.LOADCHUNK chunk. */
   void overwrite(
       Database database, long entry, long hash, long position, long address, long bytes) {
     database.aboutToChange(hash);

@@ -4,7 +4,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.value.ModuleType;
 
-/** Adds Bloom filters to every keyspace. */
+/** Registers the Bloom filter value type with each keyspace. */
 public final class BloomTypeFactory implements ModuleType.Factory {
   @Override
   public ModuleType create(int entryType, SlabAllocator memory, Keyspace keyspace) {

@@ -13,17 +13,20 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The fields of a change entry: {@code time}, {@code db}, {@code command}, {@code key} and {@code
- * transaction} where applicable, and the original arguments as {@code arg1} and so on. It avoids
+ * Builds the fields of a change stream entry: {@code time}, {@code db}, {@code command}, optionally
+ * {@code key} and {@code transaction}, and the arguments as {@code arg1} and so on. Avoids
  * allocation, because GC pauses would stall the server's other threads.
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class ChangeFields implements StreamFields, AutoCloseable {
-  /** The space for one name or value; the longest are numbers and command names. */
+  /**
+   * The buffer size for one field name or generated value. The longest values are numbers and
+   * command names.
+   */
   private static final int TEXT_BYTES = 64;
 
-  /** The space for an argument's field name, whose index has at most ten digits. */
+  /** The buffer size for a field name such as {@code arg12}. The number has at most ten digits. */
   private static final int NAME_BYTES = 16;
 
   private static final int FIELDS = 8;
@@ -81,9 +84,9 @@ final class ChangeFields implements StreamFields, AutoCloseable {
   }
 
   /**
-   * Sets the fields from a change, without copying its arguments.
+   * Sets the fields from a write command, without copying its arguments.
    *
-   * @param millis the time by which it was written; -1 if unknown
+   * @param millis an upper bound on the time of the write; -1 if unknown
    */
   void set(long millis, int database, long ofTransaction, Request request) {
     parts = 0;
@@ -123,7 +126,10 @@ final class ChangeFields implements StreamFields, AutoCloseable {
     add(snapshot, snapshot.value(), put(snapshot.value(), "true"));
   }
 
-  /** Sets the entry that ends a snapshot. It is a PING, so that a reader can apply it as usual. */
+  /**
+   * Sets the fields of the entry that marks the end of a snapshot. Its command is PING, so that a
+   * consumer can apply it like any other entry.
+   */
   void setSnapshotEnd(long millis) {
     parts = 0;
     number(time, millis);

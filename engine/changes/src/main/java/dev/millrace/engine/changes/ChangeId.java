@@ -13,15 +13,17 @@ import org.jspecify.annotations.Nullable;
  *     ID that names only an offset
  */
 record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
-  /** Before the snapshot and every change. */
+  /** The lowest ID. It sorts before all snapshot entries and all changes. */
   static final ChangeId BEGINNING = new ChangeId(0, 0);
 
   private static final Pattern FORM = Pattern.compile("(\\d{1,20})(?:-(\\d{1,20}))?");
 
-  /** Larger numbers are clamped to this value, which can still be incremented without overflow. */
+  /** The cap for parsed ID components. It can still be incremented without overflow. */
   private static final BigInteger LARGEST = BigInteger.valueOf(Long.MAX_VALUE - 1);
 
-  /** Parses an argument; null if it is not an ID, which the command itself then reports. */
+  /**
+   * Parses a stream ID. Returns null for invalid text, and leaves the error to the stream command.
+   */
   static @Nullable ChangeId parse(String text) {
     Matcher found = FORM.matcher(text);
     if (!found.matches()) {
@@ -43,12 +45,15 @@ record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
     return offset == 0 && !isInSnapshot();
   }
 
-  /** The offset of the first change whose ID is greater than this one. */
+  /** The replication offset from which to read the changes with IDs greater than this ID. */
   long firstAfter() {
     return HistoryTags.distanceFromTag(sequence) < 0 ? offset : offset + 1;
   }
 
-  /** The offset of the first change whose ID is not less than this one. */
+  /**
+   * The replication offset from which to read the changes with IDs greater than or equal to this
+   * ID.
+   */
   long firstFrom() {
     return HistoryTags.distanceFromTag(sequence) > 0 ? offset + 1 : offset;
   }

@@ -28,17 +28,17 @@ import org.jspecify.annotations.Nullable;
  * Reads changes from the AOF, starting at any offset. A change is a command that modifies keys,
  * together with its database.
  *
- * <p>L7: caches at most {@value #PLACES_MAX} seek positions.
+ * <p>Caches at most {@value #PLACES_MAX} seek positions (law L7).
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class ChangeLog implements AutoCloseable {
-  /** The retained AOF does not show which database a change applies to. */
+  /** The database number of a change whose preceding SELECT is no longer in the AOF. */
   static final int NOT_SAID = -1;
 
   static final long NO_TRANSACTION = -1;
 
-  /** The selected database has not been looked up yet. */
+  /** The database number while the preceding SELECT has not been searched for yet. */
   private static final int UNKNOWN = -2;
 
   private static final int PLACES_MAX = 4096;
@@ -70,7 +70,9 @@ final class ChangeLog implements AutoCloseable {
 
   /** The parser state needed to resume reading at an offset. */
   private record Place(int database, long transaction, @Nullable MigrationLabel migration) {
-    /** The start of a segment, which is never inside a transaction. */
+    /**
+     * Creates the state for the start of a segment. A segment never starts inside a transaction.
+     */
     Place(int database) {
       this(database, NO_TRANSACTION, null);
     }
@@ -133,12 +135,12 @@ final class ChangeLog implements AutoCloseable {
     return command;
   }
 
-  /** Where the next command begins. */
+  /** The replication offset of the next command to read. */
   long next() {
     return next;
   }
 
-  /** Seeks to the nearest resumable position at or before {@code offset}. */
+  /** Seeks to the nearest cached position or segment start at or before {@code offset}. */
   void seek(long offset) throws IOException {
     List<SegmentInfo> segments = log.segments();
     int index = segments.size() - 1;
@@ -257,14 +259,15 @@ final class ChangeLog implements AutoCloseable {
   private void takeLabel(Request request) {
     migration = MigrationLabel.of(request);
     if (migration != null && !migration.isOfTransaction(request)) {
-      // This MULTI only frames the label.
+      // Not a real transaction: the MULTI only attaches the migration label to the commands.
       transaction = NO_TRANSACTION;
     }
   }
 
   /**
-   * Finds the last SELECT before a segment that does not start with one. This happens on a replica,
-   * which stores its master's stream verbatim.
+   * Finds the selected database by searching earlier segments for the last SELECT. Needed on a
+   * replica, whose segments may not start with SELECT because it stores the master's stream
+   * verbatim.
    */
   private int selectedBefore(long offset) throws IOException {
     try (ChangeLog earlier = new ChangeLog(log, commands)) {
@@ -290,7 +293,7 @@ final class ChangeLog implements AutoCloseable {
     return database;
   }
 
-  /** Releases the AOF until the next {@link #read}. */
+  /** Closes the current AOF segment until the next {@link #read}. */
   void pause() throws IOException {
     if (source != null) {
       source.close();

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The change stream of one AOF under one replication history. It is a Redis Stream in a private
- * dataset, which holds the groups permanently and only the entries that the current request needs.
+ * The change stream for one AOF and replication history, implemented as a Redis Stream in a private
+ * dataset. The consumer groups stay in that stream permanently. Entries are loaded from the AOF
+ * only when a request needs them.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -77,7 +78,10 @@ final class ChangeStream implements AutoCloseable {
     return dataset.keyspace().database(0);
   }
 
-  /** The address changes when groups are restored. */
+  /**
+   * Looks up the Redis Stream's address. It cannot be cached, because restoring consumer groups
+   * moves the stream.
+   */
   private long stream() {
     return StreamType.of(database().glance(key.address(), name.length, hash));
   }
@@ -94,7 +98,7 @@ final class ChangeStream implements AutoCloseable {
     return !groups.isEmpty();
   }
 
-  /** The offset up to which changes are shown. Any thread. */
+  /** The offset up to which changes are visible to consumers. Any thread. */
   long end() {
     return layout.end();
   }
@@ -117,12 +121,18 @@ final class ChangeStream implements AutoCloseable {
     return new StreamState(tags.history().id().toString(), snapshots.origin(), quiet.all(), dump);
   }
 
-  /** A hash of the state other than the groups, for detecting changes. */
+  /**
+   * Hashes the {@link StreamState} apart from the consumer groups, to detect when it must be saved
+   * again.
+   */
   int positionsHash() {
     return 31 * quiet.all().hashCode() + snapshots.origin().name().hashCode();
   }
 
-  /** The offset up to which a replication ID names this history; -1 if it is unknown. */
+  /**
+   * The offset up to which the given replication ID's stream matches this AOF; -1 if the ID is
+   * unknown.
+   */
   long validUpTo(String id) {
     ReplicationHistory history = tags.history();
     if (history.id().toString().equals(id)) {
@@ -183,7 +193,7 @@ final class ChangeStream implements AutoCloseable {
     }
   }
 
-  /** The pending entries of all groups. */
+  /** The total number of pending entries in all consumer groups. */
   long pendingCount() {
     return groups.all().stream().mapToLong(Groups.Group::pending).sum();
   }
@@ -195,10 +205,11 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /**
-   * Runs a command.
+   * Runs a stream command against the change stream.
    *
-   * @param words without a {@code $}, see {@link Words#since}
-   * @param history the history that its IDs must belong to
+   * @param words the command's name and arguments, with the ID {@code $} already resolved by {@link
+   *     Words#since}
+   * @param history the replication history that the command's IDs must belong to
    * @param offset the replication offset when the command arrived
    */
   ReplyBuffer answer(int protocol, List<byte[]> words, HistoryTags history, long offset)
@@ -217,7 +228,7 @@ final class ChangeStream implements AutoCloseable {
       return reply;
     } finally {
       if (!done) {
-        // The layout may be incomplete.
+        // Drop the cached entries, because the failure may have left them incomplete.
         layout.clear();
       }
       layout.pause();
@@ -251,7 +262,9 @@ final class ChangeStream implements AutoCloseable {
     return group.last().isInSnapshot() || (group.last().isBeginning() && !empty);
   }
 
-  /** The offset after which a group's next change starts. */
+  /**
+   * A consumer group's position as a replication offset. Its next change starts after this offset.
+   */
   private long position(Groups.Group group) {
     Snapshot snapshot = snapshots.current();
     boolean fromSnapshot =
@@ -261,7 +274,7 @@ final class ChangeStream implements AutoCloseable {
         : group.last().firstAfter() - 1;
   }
 
-  /** Finds each reader's next change, and returns how far the groups are behind. */
+  /** Finds each consumer's next change in the AOF, and returns the lag of each consumer group. */
   List<Groups.Progress> refresh() throws IOException {
     snapshots.inspectOrigin();
     snapshots.yieldToVolume();
@@ -291,7 +304,7 @@ final class ChangeStream implements AutoCloseable {
         - Math.clamp(group.last().sequence(), snapshot.first(), snapshot.end());
   }
 
-  /** The offset from which readers need the AOF. */
+  /** The offset from which the AOF must be retained for consumers. */
   long keepsFrom() {
     long first = Math.min(snapshots.keepsFrom(), quiet.keepsFrom());
     for (Groups.Group group : groups.all()) {

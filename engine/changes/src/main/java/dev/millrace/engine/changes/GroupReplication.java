@@ -7,11 +7,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Replicates the consumer groups. The master appends its {@link StreamState} to the replication
- * stream as the argument of a PING, which a stock replica ignores.
+ * Replicates the change stream's consumer groups. The master appends its {@link StreamState} to the
+ * replication stream as the argument of a PING, which a stock replica ignores.
  *
- * <p>While the budget lasts, the state is in the stream before the client gets its reply, as on an
- * ordinary stream. Beyond {@value #BYTES_PER_SECOND} bytes per second it follows later.
+ * <p>Normally the state is replicated before the client gets its reply, as for an ordinary Redis
+ * Stream. Above a rate limit of {@value #BYTES_PER_SECOND} bytes per second, the state is sent
+ * later.
  *
  * <p>Owned by: the thread {@code changes}, except where noted.
  */
@@ -20,7 +21,10 @@ final class GroupReplication {
   private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(8);
   private static final long DELAY_MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** The state is resent periodically, because the master does not see sub-replicas attach. */
+  /**
+   * The interval for resending the consumer groups. Needed because the master does not see
+   * sub-replicas attach.
+   */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final PartContext server;
@@ -29,7 +33,7 @@ final class GroupReplication {
   private long allowedNanos = System.nanoTime() - BURST_NANOS;
   private long sentNanos = System.nanoTime();
 
-  /** Changes whenever a replica attaches or comes online. Executor thread. */
+  /** A fingerprint that changes whenever a replica attaches or comes online. Executor thread. */
   private long attachments;
 
   GroupReplication(PartContext server) {
@@ -41,7 +45,7 @@ final class GroupReplication {
     due = true;
   }
 
-  /** Sends the state now, whatever the budget. */
+  /** Sends the consumer group state now, ignoring the rate limit. */
   void send(StreamState state) {
     long now = System.nanoTime();
     byte[] payload = state.encode();
@@ -53,14 +57,17 @@ final class GroupReplication {
     server.executor().execute(() -> append(payload));
   }
 
-  /** Sends the state if the replicas lack it and the budget allows. */
+  /** Sends the consumer group state if replicas may lack it and the rate limit allows. */
   void sendIfDue(Supplier<StreamState> state) {
     if (due && hasReplicas && System.nanoTime() - allowedNanos >= 0) {
       send(state.get());
     }
   }
 
-  /** Checks for replicas that may lack the groups. Call it periodically while there are groups. */
+  /**
+   * Schedules a resend if a replica may lack the consumer groups. Call periodically while any group
+   * exists.
+   */
   void checkReplicas() {
     if (System.nanoTime() - sentNanos >= REPEAT_NANOS) {
       due = true;
@@ -83,13 +90,14 @@ final class GroupReplication {
   }
 
   /**
-   * A restarted former master must not write on its own, or it would diverge from its successor.
+   * Whether this is a master that has had a replica since startup. Until then it must append
+   * nothing, because a restarted former master would diverge from the new master.
    */
   private boolean isReplicating() {
     return server.role().link() == null && server.replication().replicas().haveComeBefore();
   }
 
-  /** Executor thread. */
+  /** Appends the encoded state to the replication stream, or schedules a retry. Executor thread. */
   private void append(byte[] payload) {
     hasReplicas = isReplicating();
     // Do not append during a pause, because a failover waits for the offset to stop advancing.

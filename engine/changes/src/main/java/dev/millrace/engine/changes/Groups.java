@@ -25,11 +25,11 @@ final class Groups implements AutoCloseable {
    * A consumer group.
    *
    * @param last the last delivered ID
-   * @param oldest the oldest ID that it has not acknowledged, or {@code last}
+   * @param oldest the oldest unacknowledged ID, or {@code last} if there is none
    */
   record Group(String name, long consumers, long pending, ChangeId last, ChangeId oldest) {}
 
-  /** A group, and how many bytes it has yet to read. */
+  /** A consumer group and its lag in bytes. */
   record Progress(Group group, long behindBytes) {}
 
   private final StreamGroups groups;
@@ -101,8 +101,8 @@ final class Groups implements AutoCloseable {
   }
 
   /**
-   * Rewinds to {@code to} every group that has read offset {@code end} or later, and drops the
-   * pending entries from that offset on.
+   * Rewinds every consumer group that has read offset {@code end} or later to the ID {@code to}.
+   * Also drops all pending entries from {@code end} on.
    *
    * @return whether any group was rewound
    */
@@ -119,7 +119,7 @@ final class Groups implements AutoCloseable {
     return any;
   }
 
-  /** Drops the snapshot entries that are pending in an existing group. */
+  /** Removes snapshot entries from a group's pending list. The group must exist. */
   void dropPendingSnapshot(byte[] name) {
     dropPending(find(name), 0, 1);
   }
@@ -139,7 +139,7 @@ final class Groups implements AutoCloseable {
         && groups.findPending(stream.getAsLong(), group, id.offset(), id.sequence()) != 0;
   }
 
-  /** The first ID with this offset that is pending in a group; null if there is none. */
+  /** Returns the group's first pending ID with this replication offset, or null. */
   @Nullable ChangeId pendingAt(byte[] name, long offset) {
     NavigableSet<ChangeId> found = pending(name, new ChangeId(offset, 0), 1);
     return found.isEmpty() || found.first().offset() != offset ? null : found.first();

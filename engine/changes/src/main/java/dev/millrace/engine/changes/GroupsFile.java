@@ -8,15 +8,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The file that persists the {@link StreamState}, and its {@link GroupsJournal}. A journal record
- * is either a whole state, as a single argument, or an XACK command.
+ * Persists the consumer groups: a file with the {@link StreamState}, plus a {@link GroupsJournal}
+ * of later updates. A journal record is either an XACK command, or a complete state as its only
+ * argument.
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class GroupsFile {
   private static final String NAME = "change-stream.groups";
 
-  /** Journaling a delivery takes time in proportion to the entries that are pending. */
+  /**
+   * Deliveries are journaled only up to this many pending entries, because each record contains the
+   * whole pending list.
+   */
   private static final long JOURNALED_PENDING_MAX = 5_000;
 
   private static final long JOURNAL_BYTES_MAX = 16 << 20;
@@ -25,7 +29,10 @@ final class GroupsFile {
   private final Path fresh;
   private final GroupsJournal journal;
 
-  /** Whether a delivery is in neither file, so that replaying its XACK would do nothing. */
+  /**
+   * Whether a delivery has not been persisted yet. An XACK for that delivery would have no effect
+   * on replay.
+   */
   private boolean lacksDeliveries;
 
   /** Uses the file in the given data directory. */
@@ -35,7 +42,7 @@ final class GroupsFile {
     journal = new GroupsJournal(directory.resolve(NAME + ".journal"));
   }
 
-  /** Restores a stream from the file, if there is one. */
+  /** Restores the consumer groups from the state file and its journal, if the file exists. */
   void load(ChangeStream stream) throws IOException {
     if (!Files.exists(file)) {
       return;
@@ -68,7 +75,7 @@ final class GroupsFile {
     lacksDeliveries = false;
   }
 
-  /** Makes an XACK command survive a crash of the process. */
+  /** Journals an XACK command, so that it survives a process crash. */
   void acknowledged(ChangeStream stream, List<byte[]> command) throws IOException {
     if (lacksDeliveries) {
       delivered(stream);
@@ -76,7 +83,10 @@ final class GroupsFile {
     append(stream, command);
   }
 
-  /** Makes a delivery or claim survive a process crash, unless too many entries are pending. */
+  /**
+   * Journals the state after entries were delivered or claimed, so that it survives a process
+   * crash. Skipped if too many entries are pending.
+   */
   void delivered(ChangeStream stream) throws IOException {
     lacksDeliveries = true;
     if (stream.pendingCount() <= JOURNALED_PENDING_MAX) {

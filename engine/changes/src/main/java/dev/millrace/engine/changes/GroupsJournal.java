@@ -15,8 +15,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A journal of the changes since {@link GroupsFile} was last saved. A record is written before the
- * reply and never fsynced, so it survives a process crash at the cost of one system call.
+ * A journal of consumer group updates since the {@link GroupsFile} was last saved. Each record is
+ * written before the client's reply but never fsynced. It thus survives a process crash at the cost
+ * of one system call.
  *
  * <pre>
  * record   = body length (4 bytes), checksum (4), body
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * checksum = CRC32C of the body, XOR the CRC32C of the saved file
  * </pre>
  *
- * <p>The journal ends at the first checksum mismatch. That also discards a stale journal that a
- * crash left next to a newer saved file.
+ * <p>Reading stops at the first checksum mismatch. Because the checksum covers the saved file, a
+ * stale journal that a crash left next to a newer file is ignored too.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -41,7 +42,10 @@ final class GroupsJournal {
     this.path = path;
   }
 
-  /** The records written after {@code saved} was stored, oldest first. */
+  /**
+   * Reads the journal's records, oldest first. {@code saved} is the content of the state file that
+   * they follow.
+   */
   List<List<byte[]>> read(byte[] saved) throws IOException {
     List<List<byte[]>> records = new ArrayList<>();
     if (!Files.exists(path)) {
@@ -75,7 +79,7 @@ final class GroupsJournal {
     return words;
   }
 
-  /** Empties the journal, because the saved file now has this content. */
+  /** Empties the journal after the state file was rewritten with the content {@code saved}. */
   void restart(byte[] saved) throws IOException {
     savedChecksum = checksum(ByteBuffer.wrap(saved));
     bytes = 0;

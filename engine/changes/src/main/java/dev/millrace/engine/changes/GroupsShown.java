@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
-/** The consumer group statistics for INFO. Owned by: no thread. */
+/**
+ * The consumer group statistics for INFO. Owned by: no single thread; the mutable fields are
+ * volatile.
+ */
 final class GroupsShown {
   private static final Pattern UNSAFE = Pattern.compile("[^!-~]|[%,]");
 
@@ -27,7 +30,7 @@ final class GroupsShown {
     end = shownEnd;
   }
 
-  /** Writes the section. */
+  /** Writes the Changes section of INFO. */
   void write(InfoWriter out) {
     List<Groups.Progress> groups = last;
     long now = end.getAsLong();
@@ -51,7 +54,9 @@ final class GroupsShown {
     }
   }
 
-  /** Percent-encodes a name, so that it cannot break the line and different names stay distinct. */
+  /**
+   * Percent-encodes a name, so that it cannot break an INFO line and different names stay distinct.
+   */
   private static String plain(String text) {
     return UNSAFE
         .matcher(text)

@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Ties IDs to a replication history. After a failover the same offset can hold another change, so
- * the second part of an ID is a tag: 39 bits of the replication ID under which the change was
- * written. A tag is a multiple of 4, because some clients page by adding or subtracting 1.
+ * Ties change stream entry IDs to a replication history, because after a failover the same offset
+ * can hold a different change. An ID has the form {@code offset-tag}. The tag holds 39 bits of the
+ * replication ID under which the change was written. Tags are multiples of 4, because some clients
+ * paginate by adding 1 to an ID or subtracting 1.
  *
  * <p>Immutable.
  */
@@ -16,12 +17,18 @@ final class HistoryTags {
   private static final long FIRST = 1L << 41;
   private static final int DIGITS = 10;
 
-  /** A sequence number this large that is not a tag is treated as a mistyped tag. */
+  /**
+   * An ID whose sequence part is below this limit names only an offset. Larger values are checked
+   * as history tags.
+   */
   private static final long UNTAGGED_MAX = 1000;
 
   private final ReplicationHistory history;
 
-  /** The current replication ID first, then the earlier ones in the history's order. */
+  /**
+   * The tag of each replication ID: the current ID first, then the earlier ones in the history's
+   * order.
+   */
   private final List<Epoch> epochs;
 
   private record Epoch(long tag, long validUpTo) {}
@@ -44,7 +51,10 @@ final class HistoryTags {
     return sequence >= FIRST - 1 && sequence < 2 * FIRST - 1;
   }
 
-  /** How far a sequence number is above that of the change at the same offset. */
+  /**
+   * Compares an ID's sequence part with that of the real entry at the same offset. Negative if the
+   * ID sorts before the entry, 0 if equal, positive if after.
+   */
   static long distanceFromTag(long sequence) {
     return isTagged(sequence) ? ((sequence + 1) & 3) - 1 : sequence == 0 ? 0 : 1;
   }
@@ -53,7 +63,7 @@ final class HistoryTags {
     return history;
   }
 
-  /** The tag of the change that begins at an offset. */
+  /** The history tag (the ID's sequence part) of the change at an offset. */
   long tagAt(long offset) {
     Epoch writer = epochs.getFirst();
     for (int i = 1; i < epochs.size(); i++) {
@@ -65,19 +75,29 @@ final class HistoryTags {
     return writer.tag();
   }
 
-  /** The ID that makes a reader start with the changes at an offset, without a snapshot. */
+  /**
+   * Returns the ID just before an offset. Reading after that ID yields the changes from the offset
+   * on, without a snapshot.
+   */
   ChangeId before(long offset) {
-    // No change begins at 0 or 1, and a history in which nothing was written is forgotten.
+    // Use the untagged ID 1-0 at the very start. No change begins at offset 0 or 1, and a tag could
+    // become invalid because a replication ID without writes is forgotten.
     return offset <= 2 ? new ChangeId(1, 0) : new ChangeId(offset - 1, tagAt(offset - 1));
   }
 
-  /** The ID of the entry that ends a snapshot. It is always tagged, since datasets differ at 0. */
+  /**
+   * The ID of a snapshot's end marker. It always has a history tag, because two histories can have
+   * different data even at offset 0.
+   */
   ChangeId endOfSnapshot(long offset) {
     long last = before(offset).offset();
     return new ChangeId(last, tagAt(last));
   }
 
-  /** Whether an ID may belong to this history. An untagged ID is assumed to. */
+  /**
+   * Whether an entry ID may belong to this replication history. Always true for an ID without a
+   * history tag.
+   */
   boolean contains(ChangeId id) {
     boolean namesOffsetOnly = id.sequence() < UNTAGGED_MAX || id.sequence() >= Long.MAX_VALUE - 1;
     return namesOffsetOnly || id.isInSnapshot() || id.offset() < validUpTo(id);

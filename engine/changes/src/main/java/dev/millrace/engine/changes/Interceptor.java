@@ -53,11 +53,11 @@ final class Interceptor {
   void serve(PartContext context, Reader answering) {
     server = context;
     reader = answering;
-    // In a cluster each shard has its own change stream.
+    // Exempt the change stream from cluster redirects, because each shard has its own.
     context.commands().answerLocally(this::isNamedBy);
   }
 
-  /** Wraps the handler of a command. */
+  /** Wraps a command's handler to intercept uses of the change stream. */
   CommandHandler around(String command, CommandHandler handler) {
     return switch (command) {
       case "xread", "xreadgroup" ->
@@ -96,8 +96,8 @@ final class Interceptor {
   }
 
   /**
-   * Starts a new history, so that the node's next shard does not inherit these changes. With voters
-   * the node stays in its group.
+   * Starts a new replication history after CLUSTER RESET, so that the node's next shard does not
+   * inherit the old changes. Skipped with consensus, where the node stays in its group.
    */
   private void leaveShard() {
     PartContext context = Objects.requireNonNull(server);
@@ -119,7 +119,10 @@ final class Interceptor {
     return Memory.equalAscii(request.address(key), request.length(key), name);
   }
 
-  /** See {@link GroupReplication}. Ignored during AOF replay, because the groups file is newer. */
+  /**
+   * Receives the consumer groups that the master sent in a PING: see {@link GroupReplication}.
+   * Ignored during AOF replay, because the groups file is newer.
+   */
   private void receiveGroups(Call call) {
     if (call.client().master() != null) {
       Objects.requireNonNull(reader).receive(call.request().bytes(1));
@@ -136,7 +139,10 @@ final class Interceptor {
     };
   }
 
-  /** Commands from a master or the AOF always refer to real keys. */
+  /**
+   * Whether a key argument refers to the change stream. Never true for commands from a master or
+   * the AOF.
+   */
   private boolean namesChanges(Call call, int key) {
     return Memory.equalAscii(call.address(key), call.length(key), name)
         && !call.client().isMasterOrInternal()

@@ -16,11 +16,12 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Materializes ("lays out") changes from the AOF as entries of a Redis Stream. They stay cached
- * until another range is requested, because readers usually continue sequentially.
+ * Materializes ("lays out") changes from the AOF as entries of an in-memory Redis Stream. The
+ * entries stay cached until another range is requested, because consumers usually read
+ * sequentially.
  *
- * <p>L7: at most {@value #ENTRIES_MAX} entries or {@value #BYTES_MAX} bytes, plus the rest of the
- * last chunk read.
+ * <p>The cache is bounded (law L7): reading stops after the chunk that reaches {@value
+ * #ENTRIES_MAX} entries or {@value #BYTES_MAX} bytes.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -28,12 +29,18 @@ final class Layout implements AutoCloseable {
   static final int ENTRIES_MAX = 10_000;
   static final long BYTES_MAX = 16 << 20;
 
-  /** The initial window for a backward search, and its growth factor. */
+  /**
+   * How far back a search for the newest changes first reads. Each retry multiplies the distance by
+   * {@link #LOOK_BACK_GROWTH}.
+   */
   private static final long LOOK_BACK_BYTES = 64 << 10;
 
   private static final int LOOK_BACK_GROWTH = 8;
 
-  /** The command that MIGRATE sends in a cluster. It implies a migration even without a label. */
+  /**
+   * The command that MIGRATE sends in a cluster. It counts as a slot migration even without a
+   * {@link MigrationLabel}.
+   */
   private static final byte[] RESTORE_ASKING = Words.bytes("restore-asking");
 
   private final SegmentedLog log;
@@ -46,8 +53,8 @@ final class Layout implements AutoCloseable {
   private final LongSupplier stream;
 
   /**
-   * All changes from this offset to the read position are materialized; {@code Long.MAX_VALUE} if
-   * the entries are not such a contiguous range.
+   * The first offset of the cached changes, which extend to the read position. {@code
+   * Long.MAX_VALUE} if the cached entries are not a contiguous range.
    */
   private long from = Long.MAX_VALUE;
 
@@ -79,7 +86,10 @@ final class Layout implements AutoCloseable {
     this.stream = stream;
   }
 
-  /** The end of the visible changes. Excludes those that a power cut or failover could lose. */
+  /**
+   * The offset up to which consumers may see changes. Excludes changes that a power failure or
+   * failover could lose.
+   */
   long end() {
     long stored =
         log.options().fsync() == FsyncPolicy.NO ? log.writtenOffset() : log.durableOffset();
@@ -96,7 +106,10 @@ final class Layout implements AutoCloseable {
     return lastLaid;
   }
 
-  /** Refreshes the tags. A history change is always visible before the data written under it. */
+  /**
+   * Returns the {@link HistoryTags} for the AOF's current history. A new replication ID always
+   * becomes visible before any data written under that ID.
+   */
   private HistoryTags tags() {
     ReplicationHistory history = log.history();
     if (!tags.history().equals(history)) {
@@ -120,14 +133,14 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Materializes the retained changes from {@code wanted} on.
+   * Loads changes from the AOF into the stream, starting at offset {@code wanted}.
    *
    * @param last the last offset to include
    * @param count the number of changes requested; 0 for all
-   * @return false if the range exceeds the limits
+   * @return false if the range exceeds {@link #ENTRIES_MAX} or {@link #BYTES_MAX}
    */
   boolean layFrom(long wanted, long last, long count) throws IOException {
-    // Cached entries may come from a segment that has since been deleted.
+    // Clamp to the AOF's start, so that cached entries from a deleted segment are not served.
     long first = Math.max(wanted, log.held().start());
     if (first < from || first > changes.next()) {
       clear();
@@ -146,7 +159,8 @@ final class Layout implements AutoCloseable {
 
   private boolean fill(long last, long count) throws IOException {
     long enough = enough(count);
-    // Count only entries, so that skipped data, such as a run of PUBLISH, cannot shorten the reply.
+    // Only changes count toward the byte limit, so that skipped commands such as PUBLISH cannot
+    // shorten the reply.
     laidBytes = 0;
     long end = end();
     while (length() < enough && changes.next() <= last && laidBytes < BYTES_MAX) {
@@ -195,7 +209,8 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Materializes a snapshot from {@code sequence} on, then its end marker and the later changes.
+   * Loads snapshot entries into the stream, from {@code sequence} on. The snapshot's end marker and
+   * the later changes follow.
    *
    * @param count the number of entries requested; 0 for all
    */
@@ -205,7 +220,7 @@ final class Layout implements AutoCloseable {
     while (next < snapshot.end() && length() < enough(count) && laidBytes < BYTES_MAX) {
       next = addFromSnapshot(snapshot, next);
     }
-    // A base may be ahead of what is durable or committed.
+    // Show nothing yet if the snapshot includes writes that are not durable or not committed.
     if (snapshot.offset() > end()) {
       clear();
     } else if (next == snapshot.end()) {
@@ -240,10 +255,10 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Materializes the last changes of a range.
+   * Loads the newest changes of an offset range into the stream.
    *
    * @param count the number of changes requested; 0 for all
-   * @return false if the range exceeds the limits
+   * @return false if the range exceeds {@link #ENTRIES_MAX}
    */
   boolean layLast(long first, long last, long count) throws IOException {
     long enough = enough(count);
@@ -278,10 +293,10 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Materializes the entries with the given IDs, skipping changes that the AOF no longer holds.
+   * Loads only the entries with the given IDs, skipping changes that the AOF no longer holds.
    *
-   * @param snapshot the source of the IDs that refer to snapshot entries
-   * @return the number of IDs handled, which is fewer than all if a limit was reached
+   * @param snapshot supplies the entries for snapshot IDs
+   * @return the number of IDs handled, which is fewer than all if a size limit was reached
    */
   int layOnly(NavigableSet<ChangeId> ids, @Nullable Snapshot snapshot) throws IOException {
     clear();
@@ -305,7 +320,10 @@ final class Layout implements AutoCloseable {
     return handled;
   }
 
-  /** Adds the first of these changes and others in the same chunk; returns the read position. */
+  /**
+   * Loads the change for the first of {@code ids}, plus any other requested changes in the same AOF
+   * chunk. Returns the offset read up to.
+   */
   private long addChanges(NavigableSet<ChangeId> ids) throws IOException {
     long offset = ids.first().offset();
     if (offset < log.held().start()) {
@@ -322,7 +340,8 @@ final class Layout implements AutoCloseable {
     changes.seek(offset);
     boolean more = true;
     while (more && changes.next() <= offset) {
-      // A pending entry may not be fsynced on a new master yet, and must not appear to be deleted.
+      // Read past the fsynced offset. On a new master a pending entry may not be fsynced yet, and
+      // would otherwise look deleted.
       more = changes.read(log.writtenOffset(), wanted);
     }
     return changes.next();
@@ -334,7 +353,7 @@ final class Layout implements AutoCloseable {
     return ids.subSet(from, new ChangeId(offset + 1, 0));
   }
 
-  /** Releases the AOF until the next read. */
+  /** Closes the current AOF segment until the next read. */
   void pause() throws IOException {
     changes.pause();
   }

@@ -9,21 +9,24 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Prepares one request: validates its IDs, materializes the entries it needs, and rewrites its
- * arguments so that the ordinary stream command gives the right reply.
+ * Prepares one change stream request, so that the ordinary stream command can answer it. Validates
+ * the request's IDs, loads the needed entries from the AOF, and rewrites the arguments.
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class Preparation {
-  /** XAUTOCLAIM examines this many pending entries for each that it may claim. */
+  /** XAUTOCLAIM examines up to COUNT times this many pending entries. */
   private static final int ATTEMPTS_PER_CLAIM = 10;
 
   private static final int DEFAULT_CLAIMS = 100;
 
-  /** L7: a group's pending entries are in memory. */
+  /** The maximum number of pending entries per group, because they are held in memory (law L7). */
   private static final long PENDING_MAX = 1_000_000;
 
-  /** A reader this close to the end may be about to catch up. */
+  /**
+   * Consumers within this distance of the AOF's end are tracked in {@link QuietRanges}, because
+   * they may be about to catch up.
+   */
   private static final long NEAR_END_BYTES = 1 << 20;
 
   private static final int GROUP = 2;
@@ -45,10 +48,10 @@ final class Preparation {
   private final Words options;
 
   /**
-   * A request.
+   * Starts preparing a request.
    *
-   * @param tags the history that its IDs must belong to
-   * @param end the replication offset
+   * @param tags the replication history that the request's IDs must belong to
+   * @param end the current replication offset
    */
   Preparation(Parts parts, HistoryTags tags, long end, List<byte[]> request) {
     log = parts.log();
@@ -62,7 +65,7 @@ final class Preparation {
     options = Words.of(request);
   }
 
-  /** Returns the command to run. */
+  /** Loads the needed entries, and returns the rewritten command to run. */
   List<byte[]> run() throws IOException, RefusedException, NotReadyException {
     switch (options.name()) {
       case "xread" -> read();
@@ -92,7 +95,8 @@ final class Preparation {
     if (id != null) {
       tags.requireReached(id, end);
       layAfter(id, "the ID");
-      // Only the entries after the ID are materialized, so read them all, whatever their tags.
+      // Rewrite the ID to 0-0. Only the wanted entries are loaded, so XREAD must return all of
+      // them.
       arguments.set(index, Words.bytes(ChangeId.BEGINNING));
     } else if (Words.at(arguments, index).equals("+")) {
       boolean _ = layout.layLast(0, Long.MAX_VALUE, 1);
@@ -194,7 +198,10 @@ final class Preparation {
     }
   }
 
-  /** Rewrites the ID arguments to the entries' actual IDs, and returns those that may exist. */
+  /**
+   * Replaces each ID argument, which may give only an offset, with the entry's full ID. Returns the
+   * IDs whose entries may exist.
+   */
   private NavigableSet<ChangeId> resolve(int first) throws IOException {
     NavigableSet<ChangeId> found = new TreeSet<>();
     byte[] group = word(GROUP);

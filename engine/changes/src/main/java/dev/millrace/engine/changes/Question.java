@@ -133,7 +133,7 @@ final class Question implements Client.Blocker {
     return over;
   }
 
-  /** Without BLOCK it waits only for the disk. */
+  /** Whether the request may wait indefinitely. Without BLOCK, it waits only for disk reads. */
   @Override
   public boolean isOpenEnded() {
     return Words.of(words).blockMillis() >= 0;

@@ -11,11 +11,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tracks the ranges of the replication stream that contain no changes after a reader's position.
- * This shows that a caught-up reader has missed nothing when the segment with its last change is
- * deleted.
+ * Tracks the ranges of the replication stream that follow a consumer's position and contain no
+ * changes. When the segment at a consumer's position is deleted, such a range proves that the
+ * consumer has missed nothing.
  *
- * <p>L7: at most {@value #RANGES_MAX} ranges, plus one for each group.
+ * <p>Holds at most {@value #RANGES_MAX} ranges, plus one per consumer group (law L7).
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -28,7 +28,7 @@ final class QuietRanges {
   /** Maps start to end offsets; no change begins strictly between the two. */
   private final NavigableMap<Long, Long> ranges = new TreeMap<>();
 
-  /** The keys of the ranges that are known to end at a change. */
+  /** The start offsets of the ranges that cannot grow, because a change begins at their end. */
   private final NavigableSet<Long> finished = new TreeSet<>();
 
   QuietRanges(SegmentedLog log, ChangeLog probe) {
@@ -36,7 +36,7 @@ final class QuietRanges {
     this.probe = probe;
   }
 
-  /** The first offset after a position at which a change may begin, as far as is known. */
+  /** The first offset after {@code position} that is not known to be free of changes. */
   long next(long position) {
     Map.Entry<Long, Long> range = ranges.floorEntry(position);
     return range == null ? position + 1 : Math.max(position + 1, range.getValue());
@@ -62,8 +62,8 @@ final class QuietRanges {
   }
 
   /**
-   * Extends each range to the next change or the end of the AOF, and drops those that no reader can
-   * need.
+   * Extends each change-free range up to the next change or the end of the AOF. Drops the ranges
+   * that no consumer can need.
    *
    * @param groups the positions of the consumer groups
    */
@@ -79,7 +79,8 @@ final class QuietRanges {
         continue;
       }
       until = finished.contains(from) ? until : advance(from, until);
-      // The AOF is deleted in whole segments.
+      // Keep a range that can still grow, spans a segment boundary, or contains a group's position.
+      // Boundaries matter because the AOF is deleted in whole segments.
       boolean needed =
           !finished.contains(from)
               || !starts.subSet(from, false, until, true).isEmpty()

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves change stream requests. Clients wait for this thread, so it has normal priority: at a
- * lower one, any busy process on the machine would delay replies by seconds. {@link WritersFirst}
- * throttles it while writers need the CPU.
+ * The thread that serves change stream requests. It runs at normal priority, because at a lower
+ * priority any busy process could delay replies by seconds. Instead, {@link WritersFirst} throttles
+ * the thread while writers need the CPU.
  *
  * <p>Owned by: the thread {@code changes}, unless a method states otherwise.
  */
@@ -42,12 +42,15 @@ final class Reader implements AutoCloseable {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * A blocked reader triggers an early fsync only for up to this many unsynced bytes. Under heavier
-   * writes, fsyncs follow {@code appendfsync}.
+   * A blocked consumer triggers an early fsync only if at most this many bytes are unsynced. Under
+   * heavier writes, fsyncs follow {@code appendfsync}.
    */
   private static final long EARLY_FSYNC_BYTES_MAX = 1 << 20;
 
-  /** Saving the groups and refreshing positions each use at most 1 / SAVING_PARTS of the time. */
+  /**
+   * After saving or refreshing the consumer groups, the thread waits this multiple of the time
+   * taken before repeating that work.
+   */
   private static final int SAVING_PARTS = 10;
 
   /** The minimum interval between refreshes of the readers' positions. */
@@ -75,7 +78,10 @@ final class Reader implements AutoCloseable {
   private @Nullable ChangeStream session;
   private @Nullable ReplicationHistory formerHistory;
 
-  /** The master's state, held until the AOF has the matching history. */
+  /**
+   * Consumer group state received from the master. It is applied once the local AOF knows the
+   * state's replication ID.
+   */
   private @Nullable StreamState fromMaster;
 
   private int savedPositions;
@@ -84,7 +90,10 @@ final class Reader implements AutoCloseable {
   private long fsyncRequestedTo;
   private boolean unsaved;
 
-  /** The time spent reading since the last pause, and the retention limit for that reader. */
+  /**
+   * The time spent reading since the last throttling pause. The next field is the AOF retention
+   * limit for the last consumer served.
+   */
   private long readNanos;
 
   private long keptBytes;
@@ -117,7 +126,8 @@ final class Reader implements AutoCloseable {
   }
 
   /**
-   * Starts the thread, retaining the AOF up to the limit until the groups' positions are loaded.
+   * Starts the thread. Until the consumer groups are loaded, retains as much of the AOF as {@code
+   * change-stream-retention} allows.
    */
   void start() {
     SegmentedLog log = server.replication().log().log();
@@ -138,7 +148,7 @@ final class Reader implements AutoCloseable {
     LockSupport.unpark(thread);
   }
 
-  /** Takes the encoded state that the master has replicated. Any thread. */
+  /** Accepts an encoded {@link StreamState} from the master. Any thread. */
   void receive(byte[] state) {
     received.set(state);
     LockSupport.unpark(thread);
@@ -175,7 +185,8 @@ final class Reader implements AutoCloseable {
           () -> closed);
       readNanos = 0;
     }
-    // The sleep above may have consumed the unpark permit of a request or of close().
+    // Recheck before parking, because the throttling sleep may have consumed a wake-up from ask()
+    // or close().
     if (requests.isEmpty() && !closed) {
       long idle = session != null && session.hasGroups() ? REFRESH_NANOS : IDLE_NANOS;
       LockSupport.parkNanos(this, waiting.isEmpty() ? idle : POLL_NANOS);
@@ -218,7 +229,10 @@ final class Reader implements AutoCloseable {
     return log == null || (stream.log() == log && stream.tags().history().equals(log.history()));
   }
 
-  /** The change stream of the current AOF and history; null until there is an AOF. */
+  /**
+   * Returns the change stream, reopening it if the AOF or the replication history has changed. Null
+   * until there is an AOF.
+   */
   private @Nullable ChangeStream session() throws IOException {
     SegmentedLog log = server.replication().log().log();
     ChangeStream before = session;
@@ -238,7 +252,7 @@ final class Reader implements AutoCloseable {
       throw e;
     }
     session = opened;
-    // Blocked readers may be beyond a divergence point.
+    // Force a retry of blocked requests, because their IDs may be invalid in the new history.
     seenEnd = -1;
     if (before != null) {
       formerHistory = before.tags().history();
@@ -249,7 +263,10 @@ final class Reader implements AutoCloseable {
     return opened;
   }
 
-  /** Fsyncs the ledger: entry IDs embed the replication ID, which startup persists only lazily. */
+  /**
+   * Fsyncs the AOF's metadata ledger, which holds the replication ID. Entry IDs embed that ID, and
+   * startup persists it only lazily.
+   */
   private static void syncHistory(SegmentedLog log) {
     try {
       log.notes().sync();
@@ -276,7 +293,10 @@ final class Reader implements AutoCloseable {
     }
   }
 
-  /** The history that a request's IDs must belong to: the executor's, if the AOF lags behind it. */
+  /**
+   * Returns the replication history against which a request's IDs are checked. Uses the executor's
+   * history if the AOF has not recorded it yet.
+   */
   private HistoryTags historyFor(ChangeStream now, Question question) {
     ReplicationId id = question.history().id();
     boolean aofHasSeenIt =
@@ -286,9 +306,9 @@ final class Reader implements AutoCloseable {
   }
 
   /**
-   * Answers a request if it can.
+   * Tries to answer a request.
    *
-   * @param waits whether the request waits when there is nothing to read
+   * @param waits whether the request blocks when there is nothing to read
    */
   private Outcome answer(ChangeStream now, Question question, boolean waits) throws IOException {
     if (question.isOver()) {
@@ -336,7 +356,8 @@ final class Reader implements AutoCloseable {
       throws IOException {
     unsaved = true;
     if (question.isAboutGroupsAlone()) {
-      // A group that starts now must keep that position through a crash or a failover.
+      // Save and replicate XGROUP at once, so that a new group's start position survives a crash or
+      // failover.
       keepWhatReadersNeed(now);
       shown.set(now.refresh(), now::end);
       save(now);

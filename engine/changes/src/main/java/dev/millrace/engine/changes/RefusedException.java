@@ -1,6 +1,9 @@
 package dev.millrace.engine.changes;
 
-/** A request cannot be served; the message is the error reply, without its prefix. */
+/**
+ * Thrown when a change stream request is refused. The message is the error reply without its ERR
+ * prefix.
+ */
 final class RefusedException extends Exception {
   private static final long serialVersionUID = 1;
 

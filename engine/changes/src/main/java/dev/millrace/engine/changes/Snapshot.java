@@ -11,15 +11,15 @@ import java.util.BitSet;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The dataset at one offset, as a temporary file of commands that {@link SnapshotWriter} wrote.
+ * The dataset at one offset, as a temporary file of commands written by {@link SnapshotWriter}.
  *
- * <p>An entry's sequence number is the snapshot's identity and the entry's position in the file.
- * The identity is random, because converting the same base again may order elements differently.
+ * <p>Each entry's sequence number combines a snapshot identifier with the entry's file position.
+ * The identifier is random, because converting the same RDB again may order elements differently.
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class Snapshot implements AutoCloseable {
-  /** Before each command: its position, its length and its database. */
+  /** The size of the header before each command in the file: file position, length and database. */
   static final int HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
   private static final int POSITION_BITS = 42;
@@ -50,7 +50,7 @@ final class Snapshot implements AutoCloseable {
     decoder = new StreamDecoder(commands);
   }
 
-  /** Whether a sequence number has the form of a snapshot entry's. */
+  /** Whether a sequence number is in the range reserved for snapshot entries. */
   static boolean isSequence(long sequence) {
     long identity = sequence >>> POSITION_BITS;
     return identity >= 1 && identity < IDENTITIES;
@@ -61,13 +61,15 @@ final class Snapshot implements AutoCloseable {
     return offset;
   }
 
-  /** Whether an entry creates a key that is only a copy of another shard's. */
+  /**
+   * Whether the entry's key belongs to another shard, and is only a copy made by a slot migration.
+   */
   boolean isCopy(Request entry) {
     int key = copies.isEmpty() ? 0 : ChangeFields.keyOf(entry);
     return key > 0 && copies.get(SlotHashing.slot(entry.address(key), entry.length(key)));
   }
 
-  /** The length of its file. */
+  /** The size of the snapshot file. */
   long bytes() {
     return bytes;
   }
@@ -91,7 +93,7 @@ final class Snapshot implements AutoCloseable {
     return header.getLong(0) == sequence - first;
   }
 
-  /** The sequence number of the entry that follows an existing one. */
+  /** Returns the next entry's sequence number. {@code sequence} must identify an existing entry. */
   long after(long sequence) throws IOException {
     fill(header.clear(), sequence - first);
     return sequence + HEADER_BYTES + header.getLong(Long.BYTES);

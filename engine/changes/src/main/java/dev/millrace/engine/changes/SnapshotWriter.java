@@ -26,8 +26,8 @@ import java.nio.file.FileStore;
 import java.util.BitSet;
 
 /**
- * Converts a base into the file of a {@link Snapshot}: the ordinary commands that create each key.
- * It holds one value in memory at a time, and takes at most half of the volume's free space.
+ * Converts a base RDB into a {@link Snapshot} file, which holds the commands that create each key.
+ * Only one value is in memory at a time. The file may use at most half of the free disk space.
  *
  * <p>Owned by: the thread {@code changes-snapshot}.
  */
@@ -176,7 +176,10 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
     return "$" + request.length(argument) + "\r\n";
   }
 
-  /** The slots whose keys in the base are only copies of another shard's. */
+  /**
+   * The slots that belong to another shard. Their keys in the RDB are only copies made by a slot
+   * migration.
+   */
   BitSet copies() {
     return copies;
   }
@@ -187,7 +190,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
     file.flush();
   }
 
-  /** Leaves the file open. */
+  /** Frees the buffers, but leaves the snapshot file open. */
   @Override
   public void close() {
     out.close();

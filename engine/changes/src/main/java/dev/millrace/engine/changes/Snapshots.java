@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether reading from ID 0 needs a snapshot, and holds the snapshot that all such readers
- * share. It is built from the newest base on a separate thread, and deleted when it is no longer
- * read.
+ * Manages the initial snapshot that all consumers reading from ID 0 share, and decides whether one
+ * is needed. A separate thread builds the snapshot from the AOF's newest base RDB. An unused
+ * snapshot is deleted.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -38,11 +38,12 @@ final class Snapshots implements AutoCloseable {
   private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /**
-   * As for an RDB snapshot: the conversion yields to clients, but always gets a share of the CPU.
+   * The nice value of the conversion thread, as for RDB snapshots. The thread yields to clients but
+   * is never starved.
    */
   private static final int NICE = 10;
 
-  /** A larger base contains keys. */
+  /** A base RDB larger than this is assumed to contain keys, without being read. */
   private static final long EMPTY_BASE_BYTES_MAX = 1024;
 
   /** The snapshot is being built: run the request again later. */
@@ -74,7 +75,10 @@ final class Snapshots implements AutoCloseable {
     inspected = null;
   }
 
-  /** Notes whether the AOF began empty, which its files no longer show once bases are replaced. */
+  /**
+   * Records whether the dataset was empty at offset 0. The AOF no longer shows this once its first
+   * base snapshot is replaced.
+   */
   void inspectOrigin() throws IOException {
     List<BaseInfo> bases = log.bases();
     if (log.held().start() > 0) {
@@ -97,7 +101,10 @@ final class Snapshots implements AutoCloseable {
     }
   }
 
-  /** The snapshot that a reader from 0 gets; null if the AOF holds every change ever made. */
+  /**
+   * Returns the snapshot for a consumer that starts at ID 0. Null if none is needed, because the
+   * AOF holds every change ever made.
+   */
   @Nullable Snapshot forNewReader() throws IOException, RefusedException, NotReadyException {
     inspectOrigin();
     if (origin == Origin.EMPTY) {
@@ -156,7 +163,10 @@ final class Snapshots implements AutoCloseable {
     return FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE);
   }
 
-  /** Returns {@link SnapshotWriter#copies}. Any thread. */
+  /**
+   * Converts a base RDB into a snapshot file, and returns {@link SnapshotWriter#copies}. Any
+   * thread.
+   */
   private BitSet convert(BaseInfo base, FileChannel file) throws IOException {
     try (FileChannel source = FileChannel.open(base.path());
         RdbReader reader =
@@ -182,7 +192,7 @@ final class Snapshots implements AutoCloseable {
     return current;
   }
 
-  /** Whether an ID is that of an entry of the current snapshot. */
+  /** Whether the current snapshot has an entry with this ID. */
   boolean contains(ChangeId id) throws IOException {
     return current != null && current.contains(id.sequence());
   }
@@ -200,7 +210,7 @@ final class Snapshots implements AutoCloseable {
     return current;
   }
 
-  /** The offset from which readers of the snapshot need the AOF. */
+  /** The offset from which the AOF must be retained for consumers of the snapshot. */
   long keepsFrom() {
     if (current != null) {
       return current.offset();
@@ -216,7 +226,10 @@ final class Snapshots implements AutoCloseable {
     }
   }
 
-  /** Deletes the snapshot, even while it is being read, if the AOF may need its space. */
+  /**
+   * Deletes the snapshot if it is larger than the free disk space, which the AOF may need. Active
+   * consumers do not prevent this.
+   */
   void yieldToVolume() throws IOException {
     if (current != null && current.bytes() > Files.getFileStore(directory()).getUsableSpace()) {
       LOG.warn(
@@ -225,7 +238,7 @@ final class Snapshots implements AutoCloseable {
     }
   }
 
-  /** Deletes the snapshot; the next reader from 0 gets a new one. */
+  /** Deletes the snapshot. The next consumer that starts at ID 0 gets a new one. */
   @Override
   public void close() throws IOException {
     if (build != null) {

@@ -6,9 +6,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The change stream's state outside the AOF, which is saved to a file and sent to replicas. It is
- * encoded as one line of text followed by the groups. In format 1 that line has only the
- * replication ID.
+ * The part of the change stream's state that is not in the AOF. It is saved to a file and sent to
+ * replicas. The encoding is a text header line followed by the consumer groups. In format 1, the
+ * header's only data is the replication ID.
  *
  * @param history the replication ID that the offsets belong to
  * @param origin the dataset's state at offset 0
@@ -28,7 +28,10 @@ record StreamState(String history, Origin origin, List<Range> quiet, byte[] grou
     UNKNOWN
   }
 
-  /** No change begins after {@code from} and before {@code until}. */
+  /**
+   * A change-free range of the replication stream: no change begins strictly between the two
+   * offsets.
+   */
   record Range(long from, long until) {}
 
   byte[] encode() {

@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.function.Supplier;
 
 /**
- * The request options that determine which changes it needs. Invalid arguments are ignored here,
- * because the command itself reports them.
+ * The parsed options of a stream command, which determine the changes to load. Invalid arguments
+ * are ignored here, because the command itself reports them.
  *
  * @param name the command
  * @param streams the index of the STREAMS keyword; 0 if absent
@@ -62,7 +62,7 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
         && (at(all, 1).equals("create") || at(all, 1).equals("setid"));
   }
 
-  /** The same request with {@code now} in place of the ID {@code $}. */
+  /** Returns the request with the special ID {@code $} replaced by the ID from {@code now}. */
   static List<byte[]> since(Supplier<ChangeId> now, List<byte[]> all) {
     Words about = of(all);
     int id =

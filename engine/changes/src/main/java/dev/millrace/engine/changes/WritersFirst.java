@@ -4,14 +4,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 
 /**
- * Throttles readers so that they do not slow down writers. While writes saturate the CPU, readers
- * get a small share of it and catch up after the peak. A reader that lags by half the retention
- * limit is not throttled.
+ * Throttles change stream consumers so that they do not slow down writers. While writes saturate
+ * the CPU, consumers get a small CPU share and catch up after the peak. A consumer that lags by
+ * half the retention limit is not throttled.
  *
  * <p>Owned by: one thread.
  */
 final class WritersFirst {
-  /** Reading gets 1 / PART of all cores, which leaves room for the client's own processing. */
+  /**
+   * While throttled, reading gets 1 / PART of the total CPU time. The small share leaves room for
+   * the consumer's own processing.
+   */
   private static final int PART = 128;
 
   /** The threshold for heavy writes: about 25 commands per millisecond. */
@@ -20,8 +23,8 @@ final class WritersFirst {
   private static final double BUSY_LOAD = 0.8;
 
   /**
-   * Throttling ends only below this load. The pauses themselves lower the load, so with one
-   * threshold the reader would run at full speed in every other interval.
+   * Throttling ends only below this CPU load. The hysteresis prevents flapping, because throttling
+   * itself lowers the load.
    */
   private static final double RELIEVED_LOAD = 0.7;
 

@@ -1,10 +1,9 @@
 /**
- * Change data capture: exposes the AOF as a Redis Stream, in which each change has its replication
- * offset as its ID.
+ * Change data capture: exposes the AOF as a Redis Stream whose entry IDs are replication offsets.
  *
- * <p>The entry point is {@link dev.millrace.engine.changes.ChangeStream}. It materializes the
- * changes that a command needs in a private stream and runs the server's ordinary stream command on
- * that, so consumer groups, options and errors behave as in Redis.
+ * <p>The entry point is {@link dev.millrace.engine.changes.ChangeStream}. For each request it loads
+ * the needed changes into a private stream, and then runs the server's ordinary stream command.
+ * Consumer groups, options and errors therefore behave as in Redis.
  */
 @NullMarked
 package dev.millrace.engine.changes;

@@ -113,7 +113,7 @@ final class Answers {
     if (!cluster.fault().isEmpty()) {
       field(out, "cluster_fault", cluster.fault());
     }
-    // A delayed replica is not meant to catch up.
+    // Do not report a connected delayed replica as syncing, because it lags on purpose.
     if (cluster.awaitsFirstSync()
         && (config.replication.replApplyDelay.value() == 0 || !host.isLinkUp())) {
       field(out, "cluster_replica_syncing", 1);
@@ -160,7 +160,7 @@ final class Answers {
     }
   }
 
-  /** Whether a replica has a dataset yet. */
+  /** Whether a replica has completed a sync and has not failed. */
   private boolean isAvailable(Node replica) {
     return !replica.hasFailed() && offset(replica) != 0;
   }

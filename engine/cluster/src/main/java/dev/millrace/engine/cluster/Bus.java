@@ -129,7 +129,10 @@ final class Bus implements AutoCloseable {
     // Set before the connection is started.
     private @Nullable BusConnection connection;
 
-    /** Given for an outgoing connection; created on open for an incoming one. Executor thread. */
+    /**
+     * The cluster's link for this connection. For an incoming connection, null until it opens.
+     * Executor thread.
+     */
     private @Nullable Link link;
 
     Ends(@Nullable Link link) {

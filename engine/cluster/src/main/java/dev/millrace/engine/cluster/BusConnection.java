@@ -30,9 +30,10 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
     void opened();
 
     /**
-     * A packet was received.
+     * Called for each received packet.
      *
-     * @param taken must be run once the packet is handled; unhandled packets are limited
+     * @param taken must be run once the packet is handled, because reading stops while too many
+     *     packets are unhandled
      */
     void received(Packet packet, Runnable taken);
 
@@ -44,7 +45,10 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
   private static final int BUFFER_BYTES = 16 << 10;
   private static final int WAITING_MAX = 64;
 
-  /** A large packet counts as several, so that the waiting bytes are bounded too. */
+  /**
+   * A queued packet takes one extra semaphore permit per this many bytes, so that queued bytes are
+   * bounded too.
+   */
   private static final int BYTES_PER_PERMIT = 64 << 10;
 
   private final DuplexSocket socket;
@@ -56,7 +60,7 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
     this.listener = listener;
   }
 
-  /** A connection that connects to a node when it is started. */
+  /** Creates an outgoing connection, which connects on {@link #start}. */
   static BusConnection to(Endpoint node, SocketLayer layer, Listener listener) {
     String name = "bus to " + node.address();
     return new BusConnection(DuplexSocket.to(node, transport(layer), name), listener);

@@ -9,12 +9,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * Carries bus events to the executor. During a busy script, only events that cannot change roles,
- * slots or keys are handled; the rest are deferred, in order, until it ends.
+ * Carries cluster bus events to the executor. During a busy script, events that could change roles,
+ * slots or keys are deferred until the script ends. Deferred events keep their order.
  *
- * <p>L7: each connection has a bounded number of events here.
+ * <p>Each connection has a bounded number of queued events (law L7).
  *
- * <p>Owned by: executor thread; {@link #add} any thread.
+ * <p>Owned by: executor thread; any thread may call {@link #add}.
  */
 final class BusInbox {
   private record Event(Runnable handle, BooleanSupplier handleDuringScript) {}
@@ -32,7 +32,7 @@ final class BusInbox {
   /**
    * Queues an event.
    *
-   * @param handleDuringScript tried first if a script is busy; returns whether the event is done
+   * @param handleDuringScript tried first if a script is busy; returns false to defer the event
    */
   void add(Runnable handle, BooleanSupplier handleDuringScript) {
     arrived.add(new Event(handle, handleDuringScript));

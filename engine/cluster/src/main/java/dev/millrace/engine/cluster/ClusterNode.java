@@ -80,7 +80,8 @@ final class ClusterNode implements Membership, AutoCloseable {
     try {
       String text = file.read();
       cluster.begin(text);
-      // A node that cannot save its state could never vote, so it must not start.
+      // Test that the file is writable. A node that cannot save its state could never vote, so it
+      // must not start.
       file.write(text);
     } catch (IOException unusable) {
       file.close();
@@ -141,7 +142,8 @@ final class ClusterNode implements Membership, AutoCloseable {
 
   /** Runs ten times a second once the dataset is loaded. */
   void tick() {
-    // Run imports first, to identify the keys that are only copies from another shard.
+    // Tick slot imports first, so that keys copied from another shard are not mistaken for this
+    // node's own.
     joined().imports.tick();
     if (ticks == 0) {
       cluster.dataLoaded();
@@ -157,7 +159,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     }
   }
 
-  /** Paused and blocked clients are redirected to the new owner. */
+  /** Called when this node loses slots. Redirects paused and blocked clients to the new owner. */
   private void slotsLeft() {
     server().clients().pauses().retryWaiting();
     if (server().clients().blockedCount() > 0) {
@@ -165,12 +167,18 @@ final class ClusterNode implements Membership, AutoCloseable {
     }
   }
 
-  /** Wraps PING, which carries the state of migrating slots to replicas. */
+  /**
+   * Wraps the PING handler, because a master sends its slot migration state to replicas as a PING
+   * argument.
+   */
   CommandHandler aroundPing(CommandHandler ping) {
     return OpenSlotsFeed.MESSAGES.around(ping, call -> joined().openSlots.ping(call));
   }
 
-  /** Redirects clients blocked on keys that have moved, which would otherwise block forever. */
+  /**
+   * Redirects clients that are blocked on keys in moved slots. Those clients would otherwise block
+   * forever.
+   */
   private void redirectWaiting() {
     for (Client client : List.copyOf(server().clients().all())) {
       if (client.blocker() instanceof KeyWait wait) {
@@ -195,7 +203,10 @@ final class ClusterNode implements Membership, AutoCloseable {
     }
   }
 
-  /** With voters, the consensus plugin chooses and verifies the master. */
+  /**
+   * Returns the check that a replica runs on its master. With consensus there is none, because that
+   * plugin chooses and verifies the master.
+   */
   MasterCheck masterCheck() {
     return config.consensus.isOn() ? MasterCheck.NONE : new MasterGuard(cluster, server());
   }
@@ -271,7 +282,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     return joined == null ? 0 : joined.bus.unsentBytes();
   }
 
-  /** Leaves the cluster bus, so that no other node changes this one's role or slots any more. */
+  /** Closes the cluster bus, so that other nodes can no longer change this node's role or slots. */
   void stop() {
     if (joined != null) {
       joined.bus.close();
@@ -282,7 +293,7 @@ final class ClusterNode implements Membership, AutoCloseable {
   @Override
   public void close() throws IOException {
     if (joined != null) {
-      // A tick that was under way at the stop may have opened another connection.
+      // Close the bus again, because a tick running during stop() may have opened a new connection.
       joined.bus.close();
       joined.writer.close();
       joined.copies.close();

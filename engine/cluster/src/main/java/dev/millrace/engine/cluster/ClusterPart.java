@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The plugin that makes a server a Redis Cluster node if {@code cluster-enabled} is set. Every
- * server with a dataset instantiates it; the rest is created only when enabled.
+ * The plugin that makes a server a Redis Cluster node. Every data server instantiates the plugin,
+ * but the {@link ClusterNode} is created only if {@code cluster-enabled} is set.
  */
 public final class ClusterPart implements ServerPart {
   private @Nullable ClusterNode node;

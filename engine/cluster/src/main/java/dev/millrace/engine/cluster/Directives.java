@@ -76,13 +76,16 @@ record Directives(Config config) implements Settings {
     return config.tls.cluster.value();
   }
 
-  /** Links share PUBLISH packets, so the longest queue approximates their total memory. */
+  /**
+   * The heap limit for one link's send queue. It roughly bounds all queues together, because links
+   * share their PUBLISH packets.
+   */
   @Override
   public long queuedBytesMax() {
     return Runtime.getRuntime().maxMemory() / 8;
   }
 
-  /** Where a replica connects to a node. */
+  /** The address that a replica uses to replicate from the given node. */
   ReplicaOf replicationAddress(Address node) {
     return new ReplicaOf(node.ip(), node.portFor(config.tls.replication.value(), busUsesTls()));
   }

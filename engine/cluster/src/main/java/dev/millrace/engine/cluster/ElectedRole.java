@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the role elected by the voters to this cluster node.
+ * Makes this node a cluster master or replica, according to the consensus group's leader election.
  *
  * <p>Owned by: executor thread.
  */
 final class ElectedRole implements ShardRole {
   private static final Logger LOG = LoggerFactory.getLogger(ElectedRole.class);
 
-  /** About ten seconds. */
+  /** The number of unsuccessful periodic calls before a warning is logged: about ten seconds. */
   private static final int CALLS_BEFORE_WARNING = 100;
 
   private static final int CALLS_BETWEEN_WARNINGS = 6000;
@@ -53,7 +53,8 @@ final class ElectedRole implements ShardRole {
     if (self.isReplica()) {
       change(() -> cluster.changes().failover(Failover.TAKEN));
     } else if (!self.hasSlots()) {
-      // It may have been elected before it met the former leader.
+      // Take over the former leader's slots. This node may have been elected before it met that
+      // leader on the cluster bus.
       for (Node node : cluster.nodes().all()) {
         if (node.hasSlots() && addressesOf(node).map(ReplicaOf::text).anyMatch(members::contains)) {
           change(() -> cluster.changes().succeed(node));
@@ -75,7 +76,8 @@ final class ElectedRole implements ShardRole {
         return;
       }
     }
-    // Do not warn for a lone node: the leader invites it once the leader is in a cluster.
+    // Do not warn if this node knows no other node. Its leader will send a MEET after joining a
+    // cluster.
     if (self.isMaster() && !isAlone() && ++callsWithoutLeader == CALLS_BEFORE_WARNING) {
       LOG.warn(
           "The cluster does not know this node as a replica of its leader {}: run CLUSTER MEET for"
@@ -86,7 +88,8 @@ final class ElectedRole implements ShardRole {
   }
 
   /**
-   * The node ID, plus the address if it knows no other node; otherwise a MEET could merge clusters.
+   * Describes this node to its leader: the node ID and, for a lone node, the address for a MEET.
+   * Other nodes omit the address, because a MEET could merge two clusters.
    */
   @Override
   public String describe() {
@@ -102,7 +105,8 @@ final class ElectedRole implements ShardRole {
   @Override
   public void invite(String follower, List<String> hosts) {
     String[] parts = follower.split(",", -1);
-    // redis-cli --cluster create takes only nodes that know no others.
+    // Invite followers only after joining a cluster, because redis-cli --cluster create rejects
+    // nodes that know other nodes.
     boolean isInCluster = cluster.nodes().self().hasSlots() || !isAlone();
     if (!isInCluster || cluster.nodes().find(parts[0]) != null) {
       return;

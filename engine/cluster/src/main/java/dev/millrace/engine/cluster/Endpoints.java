@@ -12,7 +12,10 @@ record Endpoints(Config config) {
     return host(node, client) + ":" + port(node, client);
   }
 
-  /** The host: "?" for an unknown host name, or empty to mean the host the client connected to. */
+  /**
+   * The node's host as reported to a client. "?" means an unknown host name, and an empty string
+   * means the host that the client connected to.
+   */
   String host(Node node, Client client) {
     return switch (config.cluster.preferredEndpointType.value()) {
       case IP -> ip(node, client);
@@ -29,7 +32,7 @@ record Endpoints(Config config) {
     return announced.isEmpty() ? node.address().ip() : announced;
   }
 
-  /** As CLUSTER NODES shows it. */
+  /** The node's {@code ip:port}, as shown by CLUSTER NODES. */
   String ipAndPort(Node node, Client client) {
     return ip(node, client) + ":" + port(node, client);
   }

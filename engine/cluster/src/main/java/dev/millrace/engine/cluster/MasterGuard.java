@@ -20,10 +20,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents a replica from syncing with a different node at its master's address, or with a master
- * that restarted with older data or no data. Checks that the master's ACL denies are skipped.
+ * Stops a cluster replica from syncing in two cases: a different node now has the master's address,
+ * or the master restarted with older data or no data. A check is skipped if the master's ACL denies
+ * the command it needs.
  *
- * <p>Runs on: the link's thread.
+ * <p>Runs on: the master-link thread.
  */
 record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
   private static final int INFO_BYTES_MAX = 1 << 20;
@@ -37,8 +38,8 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
   record Held(
       String masterId, boolean hasSlots, ReplicationHistory history, long offset, long keys) {
     /**
-     * Falls back to key counts if there is no common history, because a stock master starts a new
-     * history after loading its AOF.
+     * Determines whether the master has lost data. Without a common replication history, compares
+     * key counts instead, because stock Redis starts a new history after loading its AOF.
      */
     Finding compare(MasterHistory master, long masterKeys) {
       if (master.isReplica()) {

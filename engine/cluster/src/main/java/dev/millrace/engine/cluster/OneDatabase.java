@@ -98,7 +98,10 @@ final class OneDatabase {
     return null;
   }
 
-  /** Whether a pattern has no wildcard, or has the sorted key's hash tag before its wildcard. */
+  /**
+   * Whether a SORT pattern cannot reach another slot. True if the pattern has no wildcard, or if a
+   * hash tag before the wildcard maps to the sorted key's slot.
+   */
   private static boolean staysInSlot(Request request, int argument) {
     String pattern = request.text(argument);
     int star = pattern.indexOf('*');

@@ -64,8 +64,9 @@ final class Orders {
   }
 
   /**
-   * Replies once the change is on disk. After the reply, a resharding tool makes the other node
-   * release the slot, which would be left without an owner if this node lost the change in a crash.
+   * Replies only after the cluster config file is saved. On that reply, a resharding tool makes the
+   * old owner release the slot. If a crash could still undo the change here, the slot could end up
+   * with no owner.
    */
   private void answer(Call call, Consumer<ReplyWriter> done) {
     if (call.client().connection() == null) {

@@ -60,7 +60,9 @@ final class Redirects implements SlotCheck {
   private final BooleanSupplier readsAreLinearizable;
   private final BitSet readAsReplica = new BitSet();
 
-  /** Indexed by command number: whether the command has one key and no cluster restrictions. */
+  /**
+   * Caches, by command number, whether a command has exactly one key and no cluster restrictions.
+   */
   private @Nullable Boolean[] simple = new @Nullable Boolean[COMMANDS];
 
   private @Nullable Database database;
@@ -118,8 +120,8 @@ final class Redirects implements SlotCheck {
   }
 
   /**
-   * A node-local request is never redirected to another shard, but a replica may redirect it to its
-   * master.
+   * Whether a request for node-local data, such as the change stream, is served here. Such a
+   * request is never redirected to another shard, but a replica may redirect it to its own master.
    */
   private boolean isAnsweredHere(Client client, Request request, Command command) {
     if (!nodeLocal.test(request, command)) {
@@ -145,7 +147,9 @@ final class Redirects implements SlotCheck {
     return known;
   }
 
-  /** ASKING applies to one command, or to one transaction. */
+  /**
+   * Whether this command clears the ASKING flag, which lasts for one command or one transaction.
+   */
   private static boolean endsAsking(Client client, Command command) {
     return client.transaction().isOpen()
         ? command.has(Trait.ENDS_TRANSACTION)
@@ -206,12 +210,15 @@ final class Redirects implements SlotCheck {
     return null;
   }
 
-  /** The master's slots that clients have read here; the caller clears them. */
+  /** The slots for which this replica has served linearizable reads. The caller clears the set. */
   BitSet readAsReplica() {
     return readAsReplica;
   }
 
-  /** Since Redis 7.4 a replica also runs a transaction that publishes to a shard channel. */
+  /**
+   * Whether a replica may run this transaction because it publishes to a shard channel, as Redis
+   * allows since 7.4.
+   */
   private boolean publishesInExec() {
     return keys.namesChannels() && !version.isRedis70();
   }
@@ -320,8 +327,8 @@ final class Redirects implements SlotCheck {
   }
 
   /**
-   * Also redirects if a key has migrated, because serving the client would create the key on two
-   * nodes.
+   * Like {@link #whileWaiting}, but also redirects if a key has left a MIGRATING slot. Serving the
+   * client here would create that key on two nodes.
    */
   @Override
   public @Nullable String redirectionOfBlocked(Client client, Request request, Command command) {

@@ -40,7 +40,7 @@ final class ServerHost implements Host {
   /**
    * Completes the wiring once the server exists.
    *
-   * @param others copies of other masters' keys
+   * @param others tracks local copies of other masters' keys
    * @param left notified of slots that have left this shard
    */
   void settle(PartContext server, Copies others, Consumer<BitSet> left) {
@@ -79,7 +79,8 @@ final class ServerHost implements Host {
     if (link.isConnected()) {
       return TimeUnit.SECONDS.toMillis(Math.max(0, link.silentSeconds()));
     }
-    // A replica that never connected has no data from this master.
+    // Report unlimited silence if the link was never up, because the replica then has no data from
+    // this master.
     long since = link.downSinceMillis();
     return since == 0 ? Long.MAX_VALUE / 2 : System.currentTimeMillis() - since;
   }
@@ -96,7 +97,8 @@ final class ServerHost implements Host {
 
   @Override
   public boolean mayBePromoted() {
-    // A Valkey master may have keys in other databases, which this node could not serve.
+    // Refuse promotion if there are keys outside database 0. A Valkey master can send such keys,
+    // but this node could not serve them.
     Keyspace keyspace = server().keyspace();
     return server().role().mayBePromoted() && keyspace.size() == keyspace.database(0).size();
   }
@@ -112,7 +114,8 @@ final class ServerHost implements Host {
   }
 
   /**
-   * With voters, the cluster only follows their choice of master and never changes roles itself.
+   * Whether consensus voters elect the master. If so, the cluster code never changes the
+   * replication role itself.
    */
   private boolean isLedByVoters() {
     return server().config().consensus.isOn();
@@ -134,7 +137,8 @@ final class ServerHost implements Host {
 
   @Override
   public long keys() {
-    // A follower holds its leader's keys even before the cluster knows that it is a replica.
+    // Report no keys on a consensus follower. It holds its leader's keys even before the cluster
+    // knows it as a replica.
     boolean hasOwn = !isLedByVoters() || server().role().link() == null;
     return hasOwn ? server().keyspace().slots().keys() : 0;
   }
@@ -153,7 +157,10 @@ final class ServerHost implements Host {
     lost.set(slot);
   }
 
-  /** Marks the keys of lost slots as copies, by range to keep the number of markers small. */
+  /**
+   * Marks the keys of lost slots as {@link Copies}, to be deleted later. Whole slot ranges are
+   * marked, so that few marker keys are needed.
+   */
   private void markLost() {
     BitSet copied = new BitSet();
     for (SlotRange range : SlotRange.of(lost)) {

@@ -30,7 +30,10 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
   private static final Duration REPLY_TIME = Duration.ofSeconds(2);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-  /** The total polling time slightly exceeds the manual failover timeout. */
+  /**
+   * How many times to check whether the replica has taken over. The checks last slightly longer
+   * than the manual failover timeout.
+   */
   private static final int POLLS = 120;
 
   void run() throws InterruptedException {

@@ -9,13 +9,13 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects the tail of a replica's stream that its master lacks. If it holds only an idle master's
- * PINGs, the loss needs neither a failover nor an operator.
+ * Inspects the part of a replica's replication stream that its master has lost. If that part holds
+ * only keepalive PINGs, no data was lost, so no failover or operator action is needed.
  *
- * <p>Runs on: the link's thread.
+ * <p>Runs on: the master-link thread.
  */
 final class StreamTail {
-  /** Half a day of PINGs at the default period. */
+  /** The longest range to inspect: half a day of PINGs at the default period. */
   private static final int BYTES_MAX = 64 << 10;
 
   private static final String PING = "*1\r\n$4\r\nPING\r\n";
@@ -23,7 +23,10 @@ final class StreamTail {
 
   private StreamTail() {}
 
-  /** Whether the AOF shows that the stream has no write between two offsets. */
+  /**
+   * Whether the AOF holds only PINGs and GETACKs between the two offsets. False if the range is
+   * unreadable or too long.
+   */
   static boolean isIdle(@Nullable SegmentedLog log, long from, long to) {
     if (log == null || to - from > BYTES_MAX) {
       return false;
@@ -48,7 +51,7 @@ final class StreamTail {
     return isIdle(new String(tail.array(), StandardCharsets.ISO_8859_1));
   }
 
-  /** Whether these commands, in RESP, change no data. */
+  /** Whether these RESP-encoded commands are all PINGs or GETACKs. */
   static boolean isIdle(String commands) {
     return commands.replace(PING, "").replace(GETACK, "").isEmpty();
   }

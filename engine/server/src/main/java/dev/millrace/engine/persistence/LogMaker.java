@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the steps of a {@link Change} that do I/O, for an AOF that is started or renewed.
+ * Does the I/O of a {@link Change} that starts a new AOF or replaces the current one.
  *
- * <p>Threads: called by the executor, where it also reports whether the next AOF is in place.
+ * <p>Threads: called by the executor. Success or failure is reported on the executor too.
  */
 final class LogMaker {
 
@@ -54,12 +54,15 @@ final class LogMaker {
     this.executor = executor;
   }
 
-  /** Sets what disconnects the replicas, if one of them keeps a renewal waiting. */
+  /** Sets the callback that disconnects replicas when they block the replacement of the AOF. */
   void dismissReadersBy(Runnable dismissal) {
     dismissReaders = dismissal;
   }
 
-  /** Starts an AOF without a base. One for replicas is kept in memory if the disk is failing. */
+  /**
+   * Starts an AOF without a base snapshot. A replica-only AOF is kept in memory if the disk is
+   * failing.
+   */
   void start(Purpose purpose, String reason, Consumer<Boolean> ended) {
     SegmentedLog former = disk.log();
     boolean isOnDisk = purpose == Purpose.RESTART || !keeper.isFailing();
@@ -86,12 +89,12 @@ final class LogMaker {
     environment.newThread("log-start", steps).start();
   }
 
-  /** Returns what failed. */
+  /** Opens the new AOF and starts its journal. Returns an error message, or null on success. */
   private @Nullable String open(
       Change change, Purpose purpose, LogPlaces.Beginning here, boolean isOnDisk) {
     while (!change.hasJournalEnded()) {
       if (disk.state().isWaiting()) {
-        // Only replicas need what it has not written.
+        // Stop waiting for the disk: only replicas need the bytes that are still unwritten.
         disk.giveUp();
       }
       environment.parkNanos(POLL_NANOS);
@@ -127,7 +130,8 @@ final class LogMaker {
   }
 
   /**
-   * Replaces the AOF by a base of the dataset, once that is fsynced. No snapshot may be running.
+   * Writes and fsyncs a base snapshot, then replaces the AOF with that snapshot. No other snapshot
+   * may be running.
    */
   void renew(String reason, Consumer<Result> ended) {
     SegmentedLog log = disk.require();
@@ -155,12 +159,12 @@ final class LogMaker {
         });
   }
 
-  /** On the snapshot thread. */
+  /** Installs the draft snapshot as the new AOF. Runs on the snapshot thread. */
   private void replace(SegmentedLog log, Change change, BaseDraft draft, ReplicationHistory history)
       throws IOException {
     while (!change.hasJournalEnded()) {
       if (disk.state().isWaiting()) {
-        // The space that it waits for may be what the draft takes.
+        // Fail instead of waiting: the draft may occupy the disk space that the journal needs.
         throw new IOException("cannot finish writing the previous AOF: " + disk.state());
       }
       environment.parkNanos(POLL_NANOS);

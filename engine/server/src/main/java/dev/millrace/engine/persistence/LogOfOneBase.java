@@ -21,7 +21,7 @@ public final class LogOfOneBase implements SnapshotStore {
     /** Runs on the snapshot thread. */
     SegmentedLog open() throws IOException;
 
-    /** Called after the AOF is closed, whether complete or not. May be called twice. */
+    /** Called after the AOF is closed, even if the replacement failed. May be called twice. */
     default void closed() throws IOException {}
   }
 

@@ -18,10 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the location of an AOF created at runtime. An AOF for restarts uses the configured
- * directory; a replica-only AOF uses a sibling directory, or memory if no file can be written.
+ * Chooses the location of an AOF created at runtime. An AOF that restarts will load uses the
+ * configured directory. A replica-only AOF uses a sibling directory, or memory if no file can be
+ * written.
  *
- * <p>Threads: any that may do I/O, one at a time; {@link #at} the executor.
+ * <p>Threads: any thread that may do I/O, one at a time. {@link #at} runs on the executor.
  */
 final class LogPlaces {
   private static final Logger LOG = LoggerFactory.getLogger(LogPlaces.class);
@@ -62,7 +63,7 @@ final class LogPlaces {
     return new Beginning(config.persistence.logDirectory(), options, offset, history.get());
   }
 
-  /** Creates an AOF for restarts. An existing directory is renamed first. */
+  /** Creates an AOF that restarts will load. An existing AOF directory is renamed first. */
   SegmentedLog forRestart(Beginning from) throws IOException {
     directories.own(from.directory, Duration.ZERO);
     OldLogs.putAside(environment, from.directory, from.options.name());

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies the AOF's files in the background, and repairs the AOF with a new base when a file
- * needed for a restart is missing or corrupt. The in-memory dataset is then the only intact copy,
- * so a shutdown runs a final check and waits for the repair.
+ * Verifies the AOF's files in the background. If a file needed for a restart is missing or corrupt,
+ * repairs the AOF by writing a new base snapshot. Until then the only intact copy of the data is in
+ * memory, so a shutdown runs a final check and waits for the repair.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,10 +26,10 @@ final class LogRepair implements Periodic {
 
   private static final long WARN_EVERY_SECONDS = 5;
 
-  /** The check that one shutdown waits for. */
+  /** The state of the final AOF file check, which a shutdown waits for. */
   private static final class LastCheck {
     long startedNanos;
-    // Not reported through the executor, which runs no tasks during a slow script.
+    // Set directly by the checking thread, because the executor runs no tasks during a slow script.
     volatile boolean isDone;
     long warnedSeconds;
   }
@@ -68,7 +68,7 @@ final class LogRepair implements Periodic {
     this.scrubBytesPerSecond = scrubBytesPerSecond;
   }
 
-  /** Once a second. */
+  /** Continues the file checks, and requests a repair if needed. Called once a second. */
   @Override
   public void tick(long nowMillis) {
     SegmentedLog log = runningLog();
@@ -88,7 +88,10 @@ final class LogRepair implements Periodic {
     }
   }
 
-  /** The on-disk AOF; null while the journal is stopped, because its files are being replaced. */
+  /**
+   * Returns the on-disk AOF. Returns null while the journal is stopped, because the AOF's files are
+   * then being replaced.
+   */
   private @Nullable SegmentedLog runningLog() {
     SegmentedLog log = disk.log();
     return log == null || log.isInMemory() || !disk.isWriting() ? null : log;
@@ -122,7 +125,8 @@ final class LogRepair implements Periodic {
   }
 
   /**
-   * Whether a base would repair the AOF. A delayed replica may not have passed the bad file yet.
+   * Whether a base snapshot taken now would repair the AOF. False on a delayed replica that has not
+   * yet applied the writes in the bad file.
    */
   boolean isPossible() {
     SegmentedLog log = runningLog();
@@ -140,7 +144,7 @@ final class LogRepair implements Periodic {
    * Rechecks the segments and returns {@link #isNeeded}. Does I/O; call after the executor stops.
    */
   boolean isNeededAfterStop() throws IOException {
-    // The tail of the open segment had no checksum until now.
+    // Check again, because the end of the last segment had no checksum before the server stopped.
     disk.require().checks().checkSegmentsForRestart();
     return isNeeded();
   }

@@ -1,25 +1,33 @@
 package dev.millrace.engine.persistence;
 
-/** The life cycle of the AOF. {@link LogKeeper} owns it, and ARCHITECTURE.md has its table. */
+/**
+ * The states in the life cycle of the AOF. {@link LogKeeper} holds the current state, and
+ * ARCHITECTURE.md lists the transitions.
+ */
 public enum LogState {
   /** There is no AOF. */
   OFF,
-  /** A thread creates an AOF without a base, in place of the one for replicas or of none. */
+  /**
+   * A background thread is creating an AOF without a base snapshot. The new AOF replaces the
+   * replica-only AOF, if there is one.
+   */
   STARTING,
-  /** The journal writes, but a start would not read the AOF before its first base. */
+  /** The AOF is being written, but has no base snapshot yet, so a restart would not load it. */
   AWAITS_BASE,
-  /** The journal writes, or waits for disk space or descriptors. */
+  /** The journal thread is writing the AOF, or is waiting for disk space or file descriptors. */
   RUNNING,
-  /** An I/O error has ended the journal, or has kept one from starting. */
+  /** An I/O error has stopped the journal thread's writes, or prevented them from starting. */
   FAILED,
-  /** The journal was stopped, because the AOF no longer leads to the dataset. */
+  /** AOF writes were stopped, because replaying the AOF would no longer reproduce the dataset. */
   DETACHED,
-  /** The link's thread replaces the AOF and the dataset: a full sync or a rollback. */
+  /**
+   * The master-link thread is replacing both the AOF and the dataset, in a full sync or a rollback.
+   */
   SWITCHING,
-  /** The snapshot thread replaces the AOF by a base of the dataset in memory. */
+  /** The snapshot thread is replacing the AOF with a base snapshot of the in-memory dataset. */
   RENEWING;
 
-  /** Whether another thread is at work on the next AOF. */
+  /** Whether a background thread is creating or replacing the AOF. */
   boolean isChanging() {
     return this == STARTING || this == SWITCHING || this == RENEWING;
   }

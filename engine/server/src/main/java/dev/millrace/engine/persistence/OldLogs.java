@@ -12,18 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Disposes of an AOF that is being replaced: an AOF for restarts is renamed, and a replica-only AOF
- * is deleted.
+ * Disposes of an AOF that is being replaced. A regular AOF is renamed, and a replica-only AOF is
+ * deleted.
  *
  * <p>Threads: any that may do I/O.
  */
 public final class OldLogs {
   private static final Logger LOG = LoggerFactory.getLogger(OldLogs.class);
 
-  /** The name infix of a renamed redis-server AOF. */
+  /** Added to the directory name when an AOF written by redis-server is renamed. */
   public static final String OF_REDIS = ".redis-";
 
-  /** The name infix of a renamed Millrace or leftover AOF. */
+  /** Added to the directory name when a Millrace AOF or a leftover directory is renamed. */
   public static final String OLDER = ".old-";
 
   private OldLogs() {}

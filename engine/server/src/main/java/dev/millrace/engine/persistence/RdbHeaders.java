@@ -30,16 +30,16 @@ final class RdbHeaders {
   }
 
   /**
-   * The header of a standalone RDB file. It has no offset if the dataset has diverged, because a
-   * restart would resume replication from there (L5).
+   * Builds the header of a standalone RDB file. Omits the replication offset if the dataset has
+   * diverged, because a restart would wrongly resume replication from that offset (law L5).
    */
   RdbHeader ofFile(long offset) {
     return header(position.mayBeSaved() ? pointAt(offset) : null, false);
   }
 
   private RdbHeader.ReplicationPoint pointAt(long offset) {
-    // Record the selected database on a master too: a server that loads this file may resume from a
-    // successor's stream, which will not repeat the SELECT.
+    // Record the selected database even on a master. A server that loads this file may partially
+    // resync from a new master, which will not repeat the SELECT.
     return new RdbHeader.ReplicationPoint(
         position.history().id().toString(), offset, position.database(), keyspace.hasLocalWrites());
   }

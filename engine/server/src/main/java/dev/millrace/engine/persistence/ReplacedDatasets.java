@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves a dataset that a full sync from an unrelated master is about to discard, as {@code
+ * Saves a dataset before a full sync from an unrelated master discards it. The file is {@code
  * replaced-<replication ID>-<offset>-<dbfilename>} in {@code dir}.
  *
- * <p>L7: {@code repl-keep-replaced-datasets} files at most. The oldest is deleted once the new one
- * is on disk, but never the largest: a master that keeps restarting empty must not displace the
- * real dataset.
+ * <p>At most {@code repl-keep-replaced-datasets} files are kept (law L7). The oldest file is
+ * deleted once a new file is on disk. With a limit above 1 the largest file is spared, so that a
+ * master that keeps restarting empty cannot displace the real dataset.
  *
  * <p>Owned by: executor thread; files are written and deleted by the snapshot thread.
  */
@@ -50,9 +50,10 @@ public final class ReplacedDatasets {
   }
 
   /**
-   * Begins to save the dataset; false if another snapshot has to end first.
+   * Starts saving the dataset. Returns false if another snapshot is still running.
    *
-   * @param ended called on the executor with null once the file is on disk, or with what failed
+   * @param ended called on the executor with an error message, or with null once the file is on
+   *     disk
    */
   public boolean trySave(Consumer<@Nullable String> ended) {
     if (snapshots.isRunning()) {
@@ -63,7 +64,7 @@ public final class ReplacedDatasets {
     long offset = position.offset();
     String id = position.history().nameOfStream(offset).toString();
     Path file = rdb.resolveSibling(PREFIX + id + "-" + offset + suffix);
-    // The name of a save's temporary file, so that a start deletes it after a crash.
+    // Use the same temporary name as SAVE, so that startup deletes the file after a crash.
     Path temporary = rdb.resolveSibling("temp-" + ProcessHandle.current().pid() + suffix);
     long filesMax = config.replication.replKeepReplacedDatasets.value();
     snapshots.start(

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SAVE and BGSAVE, which wait in a queue while a snapshot runs, and the save that follows a
- * FLUSHALL.
+ * Queues SAVE and BGSAVE requests while a snapshot is running. Also schedules the save that follows
+ * a FLUSHALL.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,7 +36,10 @@ final class SaveRequests {
   /** The number of FLUSHALL commands since startup that require a save. */
   private long flushes;
 
-  /** The value of {@link #flushes} covered by the last started, and the last finished, save. */
+  /**
+   * The value of {@link #flushes} when the latest FLUSHALL save began. The next field takes this
+   * value when the save ends.
+   */
   private long flushesBegun;
 
   private long flushesEnded;

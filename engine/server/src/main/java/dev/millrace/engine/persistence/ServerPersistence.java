@@ -58,8 +58,8 @@ final class ServerPersistence implements Persistence, Slice {
       return Answer.ALREADY;
     }
     baseRequests.add(BaseRequests.Cause.COMMAND);
-    // Inside a transaction the dataset is ahead of the stream, so a base taken now would contain
-    // writes that the stream then repeats.
+    // Do not start inside a transaction. Its writes are not in the replication stream yet, so they
+    // would end up both in the base snapshot and in the stream after the snapshot.
     if (!call.client().isExecuting()) {
       run(clockMillis.getAsLong());
     }
@@ -75,8 +75,8 @@ final class ServerPersistence implements Persistence, Slice {
   @Nullable BooleanSupplier flushingAll() {
     BooleanSupplier isUnsaved = saveRequests.flushingAll();
     if (isUnsaved != null && bases.isTaking()) {
-      // Without an AOF this base is for replicas. As in Redis they start over with the empty
-      // dataset, and the reply does not wait for a snapshot of deleted keys.
+      // With appendonly off, this snapshot is for a full sync. Cancel it, so that FLUSHALL does not
+      // wait for a snapshot of deleted keys. As in Redis, the replicas then sync the empty dataset.
       snapshots.cancel();
     }
     return isUnsaved;

@@ -22,11 +22,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The executor's side of a snapshot: fixes the snapshot point, walks the dataset one slice per
- * round, and passes the entries to the snapshot thread. One snapshot runs at a time.
+ * The executor's side of a snapshot: fixes the snapshot point, scans the dataset, and passes the
+ * entries to the snapshot thread. The scan takes one step per executor loop iteration. One snapshot
+ * runs at a time.
  *
- * <p>L6: a slice ends after {@value #SLICE_NANOS} ns, and does nothing while the snapshot thread's
- * queue is full. That thread wakes the executor when there is room again.
+ * <p>The executor never waits (law L6): a step ends after {@value #SLICE_NANOS} ns, and does
+ * nothing while the snapshot thread's queue is full. That thread wakes the executor when there is
+ * room again.
  *
  * <p>Owned by: executor thread.
  */
@@ -45,7 +47,7 @@ public final class Snapshots implements Slice {
   private @Nullable SnapshotWalk walk;
   private @Nullable SnapshotEntries entries;
   private boolean running;
-  private long emittedByWalk; // set when the walk has finished
+  private long emittedByWalk; // set when the keyspace scan has finished
   private long cuts;
   private final AtomicLong chunksWritten = new AtomicLong();
   private long lastCutNanos;
@@ -54,7 +56,8 @@ public final class Snapshots implements Slice {
   /**
    * Takes snapshots of the keyspace.
    *
-   * @param isTorn whether it holds partial writes of an abandoned script, which must not be saved
+   * @param isTorn whether the keyspace holds partial writes of an abandoned script, which must not
+   *     be saved
    */
   public Snapshots(
       Keyspace keyspace,
@@ -88,13 +91,16 @@ public final class Snapshots implements Slice {
     return running;
   }
 
-  /** True while the write queue is so long that background work should not modify the dataset. */
+  /**
+   * Whether the snapshot's write queue is so long that background work should not modify the
+   * dataset.
+   */
   public boolean isCrowded() {
     SnapshotChannel open = channel;
     return open != null && open.isCrowded();
   }
 
-  /** True while the write queue is so long that write commands should wait too. */
+  /** Whether the snapshot's write queue is so long that even write commands should wait. */
   public boolean isCongested() {
     SnapshotChannel open = channel;
     return open != null && open.isCongested();
@@ -163,7 +169,7 @@ public final class Snapshots implements Slice {
     return chunksWritten.get();
   }
 
-  /** Snapshots begun since the start or the last {@link #resetStatistics}. */
+  /** The number of snapshots begun since startup or the last {@link #resetStatistics}. */
   public long cuts() {
     return cuts;
   }
@@ -173,7 +179,7 @@ public final class Snapshots implements Slice {
     return lastCutNanos;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counters, for CONFIG RESETSTAT. */
   public void resetStatistics() {
     cuts = 0;
     lastCutNanos = 0;

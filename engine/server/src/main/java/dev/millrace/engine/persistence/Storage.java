@@ -56,7 +56,7 @@ public final class Storage implements StorageAtShutdown {
   private final WriteTimes writeTimes;
   private final ReplacedDatasets replacedDatasets;
 
-  /** Owned by the thread that stops the server. */
+  /** Whether the AOF had failed before {@link #stop}. Owned by the thread that stops the server. */
   private boolean failedBeforeStop;
 
   /**
@@ -190,12 +190,12 @@ public final class Storage implements StorageAtShutdown {
     maker.dismissReadersBy(dismissal);
   }
 
-  /** The AOF that the next start reads. */
+  /** The AOF that a restart would load. */
   public KeptLog keptLog() {
     return keeper;
   }
 
-  /** SAVE, BGSAVE and BGREWRITEAOF. */
+  /** The implementation of SAVE, BGSAVE and BGREWRITEAOF. */
   public Persistence persistence() {
     return persistence;
   }
@@ -205,7 +205,7 @@ public final class Storage implements StorageAtShutdown {
     return baseRequests.isStartingForRestart();
   }
 
-  /** Whether a snapshot is running that is not a save to the RDB file. */
+  /** Whether a snapshot other than an RDB file save is running. */
   public boolean isWritingBase() {
     return snapshots.isRunning() && !saveRequests.saves().isSaving();
   }
@@ -215,7 +215,9 @@ public final class Storage implements StorageAtShutdown {
     return saveRequests.forbidWrites();
   }
 
-  /** Called before FLUSHALL. If it requires a save, its reply is held until the save ends. */
+  /**
+   * Called before FLUSHALL. If the flush requires an RDB save, holds the reply until the save ends.
+   */
   public void flushingAll() {
     BooleanSupplier isUnsaved = persistence.flushingAll();
     Client client = core.dataset().call.current();
@@ -270,8 +272,8 @@ public final class Storage implements StorageAtShutdown {
   }
 
   /**
-   * The snapshot rate limit; none during a shutdown or AOF renewal, because writers are waiting.
-   * Snapshot thread.
+   * Returns the snapshot rate limit. There is no limit (0) during a shutdown or an AOF replacement,
+   * because writing clients are waiting. Runs on the snapshot thread.
    */
   private long snapshotRate() {
     return core.shutdown().isUnderWay() || keeper.state() == LogState.RENEWING
@@ -291,12 +293,16 @@ public final class Storage implements StorageAtShutdown {
     return true;
   }
 
-  /** The work under way: the running snapshot, and an AOF that is being started or renewed. */
+  /**
+   * The executor jobs that advance a running snapshot and the creation or replacement of an AOF.
+   */
   public List<Slice> runningWork() {
     return List.of(snapshots, baseRequests);
   }
 
-  /** Starts the saves and bases that were requested while a snapshot was running. */
+  /**
+   * The executor job that starts queued RDB saves and base snapshots once no snapshot is running.
+   */
   public Slice waitingWork() {
     return persistence;
   }
@@ -325,7 +331,7 @@ public final class Storage implements StorageAtShutdown {
     return diskWatch;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counters, for CONFIG RESETSTAT. */
   public void resetStatistics() {
     snapshots.resetStatistics();
     diskWatch.resetStatistics();
@@ -384,7 +390,8 @@ public final class Storage implements StorageAtShutdown {
    * of the stream. Any thread except the executor, which must still be running.
    */
   public void stop() throws InterruptedException {
-    // Read this first: stopping also fails a journal on a full disk, even if nothing was lost.
+    // Read this before stopping the journal. On a full disk, stopping marks the journal as failed
+    // even if nothing was lost.
     failedBeforeStop = hasLogFailed();
     ExecutorCalls executor = new ExecutorCalls(core.requests());
     executor.run(baseRequests::close);
@@ -404,7 +411,10 @@ public final class Storage implements StorageAtShutdown {
     store.awaitDrained(executor::submit);
   }
 
-  /** Reports any AOF data loss after {@link #stop}. Same thread, after the executor has stopped. */
+  /**
+   * Reports any AOF data loss. Call on the thread that ran {@link #stop}, after the executor has
+   * stopped.
+   */
   public AofLoss lossAfterStop() throws IOException {
     boolean ranUntilStop =
         keeper.state().hasJournal() || (keeper.state() == LogState.FAILED && !failedBeforeStop);

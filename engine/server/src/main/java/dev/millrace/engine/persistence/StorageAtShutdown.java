@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * <p>Owned by: executor thread.
  */
 public interface StorageAtShutdown {
-  /** False while the AOF lacks its first base. */
+  /** Whether a restart would load the AOF. False until the first base snapshot is written. */
   boolean isComplete();
 
   /** Whether the AOF has failed, so that even what was written to it may be lost. */
@@ -23,21 +23,23 @@ public interface StorageAtShutdown {
   boolean isCheckAwaited();
 
   /**
-   * Requests a base if the AOF lacks keys or needs a repair, and returns true until that base is
-   * written or has failed.
+   * Requests a base snapshot if the AOF lacks keys or needs a repair. Returns true until that
+   * snapshot is written or has failed.
    *
-   * @param isForStockToo whether to request one also so that a stock server can load the AOF
+   * @param isForStockToo also request a snapshot if stock Redis could not otherwise load the AOF
    */
   boolean isBaseAwaited(boolean isForStockToo);
 
-  /** Whether a file that the next start needs is missing or corrupt. */
+  /** Whether a file needed for a restart is missing or corrupt. */
   boolean needsRepair();
 
-  /** Discards the previous check when a shutdown starts or is cancelled. */
+  /**
+   * Discards the result of the last AOF file check. Called when a shutdown starts or is cancelled.
+   */
   void forgetLastCheck();
 
   /**
-   * Starts saving the RDB file. Only between two rounds of the executor.
+   * Starts saving the RDB file. Call only between executor loop iterations.
    *
    * @param ended called on the executor thread
    * @return false if another snapshot is running: nothing was started

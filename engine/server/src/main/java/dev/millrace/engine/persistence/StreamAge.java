@@ -3,16 +3,16 @@ package dev.millrace.engine.persistence;
 import dev.millrace.engine.core.TimeIndex;
 
 /**
- * Tracks the age of the stream bytes that a consumer, such as the journal, has not reached yet. It
- * may overestimate an age by {@code grainNanos}, or by more when all marks are in use, but never
- * underestimates it. Does not allocate.
+ * Tracks the age of the oldest replication stream byte that a consumer, such as the journal, has
+ * not processed. The age is never underestimated. It may be overestimated by {@code grainNanos}, or
+ * by more when the time index is full. Does not allocate.
  *
  * <p>Owned by: executor thread.
  */
 final class StreamAge {
   private final long grainNanos;
 
-  // The bytes from a mark's offset on were appended at its time or later.
+  // Pairs of offset and time. Bytes at or after the offset were appended at or after the time.
   private final TimeIndex marks;
   private long end;
 
@@ -34,7 +34,8 @@ final class StreamAge {
   }
 
   /**
-   * The age of the byte at {@code reached}, which must not decrease; 0 at the end of the stream.
+   * Returns the age of the byte at offset {@code reached}, or 0 at the end of the stream. The
+   * offset must not decrease between calls.
    */
   long nanosAt(long reached, long nowNanos) {
     if (reached >= end) {

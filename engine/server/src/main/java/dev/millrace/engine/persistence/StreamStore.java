@@ -32,9 +32,9 @@ public final class StreamStore {
   private static final int WARN_EVERY_SECONDS = 5;
 
   /**
-   * How long the journal may delay writes that no client waits for. A wake-up and a write cost as
-   * much as dozens of commands. With a much longer delay, a late-scheduled journal would hit the
-   * {@link DiskPressure} limit and stall writers.
+   * How long the journal thread may delay AOF writes that no client waits for. The delay batches
+   * writes, because a wake-up and a write cost as much as dozens of commands. With a much longer
+   * delay, scheduling latency would trigger {@link DiskPressure} and stall writing clients.
    */
   private static final long JOURNAL_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -48,7 +48,7 @@ public final class StreamStore {
   private ReplyGate.Until repliesWait = ReplyGate.Until.NOW;
   private long replicasNapNanos = Long.MAX_VALUE;
 
-  /** An empty stream at offset 0; no thread runs yet. */
+  /** Creates an empty replication stream at offset 0. Starts no thread. */
   public StreamStore(
       Environment environment,
       StreamBounds bounds,
@@ -103,7 +103,10 @@ public final class StreamStore {
     return ring.addConsumer(threadName, consumer);
   }
 
-  /** Resumes the stream at the position of an earlier run. Call before anything is appended. */
+  /**
+   * Resumes the replication stream where it ended before the restart. Call before anything is
+   * appended.
+   */
   public void resume(ReplicationHistory history, long offset) {
     position.history(history);
     stream.restartAt(offset, 0);
@@ -118,7 +121,8 @@ public final class StreamStore {
   }
 
   /**
-   * Sets the durability that replies wait for, which determines how promptly the journal writes.
+   * Sets how durable a write must be before its reply is sent. This also determines how promptly
+   * the journal writes.
    */
   void repliesWait(ReplyGate.Until until) {
     repliesWait = until;

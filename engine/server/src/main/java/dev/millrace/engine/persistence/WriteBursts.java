@@ -5,14 +5,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Turns the growth of the replication stream into {@link TimeMark}s: one before and one after each
- * burst of writes. A burst never crosses a wall-clock second, so the offset at the end of every
+ * Records a {@link TimeMark} (offset and time) before and after each burst of writes to the
+ * replication stream. A burst never crosses a wall-clock second, so the offset at the end of every
  * second is known exactly.
  *
  * <p>Owned by: executor thread.
  */
 final class WriteBursts {
-  /** A pause this long ends a burst, so that a crash soon afterwards does not lose its end. */
+  /**
+   * The idle time that ends a burst of writes. It is short, so that a crash soon afterwards does
+   * not lose the burst's end time.
+   */
   private static final long PAUSE_MILLIS = 100;
 
   private static final long NO_BURST = -1;

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records when each part of the replication stream was written, for point-in-time recovery. The
- * times stay out of the stream itself (L1), and a thread of their own does the I/O (L6).
+ * timestamps are stored outside the stream (law L1), and a dedicated thread does the I/O (law L6).
  *
  * <p>Owned by: executor thread, except for {@link #awaitWritten}.
  */
@@ -55,7 +55,7 @@ public final class WriteTimes {
     this.bursts = new WriteBursts(clockMillis, this::store);
   }
 
-  /** Notes how far the stream has grown. Called at the end of every round. */
+  /** Records the current replication offset. Called at the end of every executor loop iteration. */
   public void observe() {
     if (restartsSeen != stream.restarts()) {
       restartsSeen = stream.restarts();
@@ -66,8 +66,8 @@ public final class WriteTimes {
   }
 
   /**
-   * Reads marks from an offset on, and passes them to {@code listener} on the executor: none if
-   * there is no AOF on disk, or its times cannot be read.
+   * Reads the {@link TimeMark}s from an offset on, and passes them to {@code listener} on the
+   * executor. The list is empty if there is no AOF on disk or the read fails.
    */
   public void read(long offset, int countMax, Consumer<List<TimeMark>> listener) {
     observe();
@@ -94,7 +94,7 @@ public final class WriteTimes {
   private void store(TimeMark mark) {
     SegmentedLog log = disk.log();
     if (log != null && !log.isInMemory()) {
-      // L7: when the disk stalls for long, marks are dropped and those times become unknown.
+      // The queue is bounded (law L7). During a long disk stall, timestamps are dropped.
       offer(() -> {
         try {
           new WriteTimesFile(log.directory()).append(mark, log.held().start());
@@ -124,14 +124,14 @@ public final class WriteTimes {
     }
   }
 
-  /** Records the last mark. */
+  /** Records the time of the last write, and lets the file thread finish. */
   void end() {
     observe();
     bursts.endBurst();
     files.shutdown();
   }
 
-  /** Waits for the marks to reach the file, after {@link #end}. Any thread but the executor. */
+  /** Waits until all timestamps are written. Call after {@link #end}, and not on the executor. */
   void awaitWritten() throws InterruptedException {
     if (!environment.awaitTermination(files, TimeUnit.SECONDS.toNanos(STOP_SECONDS_MAX))) {
       LOG.warn("The disk is too slow to record the last write times before exiting");

@@ -18,15 +18,15 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code ledger/times} of an AOF: {@link TimeMark}s in order of offset. They are never
- * thinned, and are deleted when the segments that they describe are.
+ * Reads and writes the AOF's file {@code ledger/times}, which holds {@link TimeMark}s in offset
+ * order. Records are never downsampled. They are deleted after the segments that they describe.
  *
  * <pre>
  *   offset (8)  milliseconds (8)  origin (4)  CRC-32C of these 20 bytes (4)
  * </pre>
  *
- * <p>The file is not fsynced, and a corrupt record is skipped: a lost mark makes a time unknown,
- * never wrong.
+ * <p>The file is not fsynced, and a corrupt record is skipped. Losing a record makes a write time
+ * unknown, but never wrong.
  *
  * <p>Threads: one writes; any thread or process may read.
  */
@@ -43,7 +43,7 @@ public final class WriteTimesFile {
     path = logDirectory.resolve("ledger").resolve("times");
   }
 
-  /** Up to {@code countMax} marks, starting with the first at or after {@code offset}. */
+  /** Reads up to {@code countMax} records, starting with the first at or after {@code offset}. */
   public List<TimeMark> read(long offset, int countMax) throws IOException {
     List<TimeMark> marks = new ArrayList<>();
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
@@ -66,7 +66,7 @@ public final class WriteTimesFile {
     return marks;
   }
 
-  /** The last mark before a time; null if there is none. */
+  /** Returns the last record before the given time, or null if there is none. */
   public @Nullable TimeMark lastBefore(long millis) throws IOException {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
       long count = countBefore(file, TimeMark::millis, millis);
@@ -77,9 +77,10 @@ public final class WriteTimesFile {
   }
 
   /**
-   * Adds a mark. Marks beyond its offset describe writes that were discarded, and are dropped.
+   * Appends a record. Existing records with a higher offset are dropped, because their writes were
+   * discarded.
    *
-   * @param heldFrom where the AOF begins
+   * @param heldFrom the first offset that the AOF retains
    */
   void append(TimeMark mark, long heldFrom) throws IOException {
     Path ledger = Objects.requireNonNull(path.getParent());
@@ -87,7 +88,7 @@ public final class WriteTimesFile {
       try {
         Files.createDirectory(ledger);
       } catch (FileAlreadyExistsException _) {
-        // The ledger's thread has just created it.
+        // The ledger thread has just created the directory.
       }
     }
     try (FileChannel file =
@@ -97,7 +98,7 @@ public final class WriteTimesFile {
       TimeMark discarded = markAt(file, count);
       file.truncate(count * RECORD_BYTES);
       if (discarded != null && discarded.millis() <= mark.millis()) {
-        // The writes that were kept also happened no later than the discarded mark.
+        // Keep the discarded record's time: it is also an upper bound for the writes that remain.
         write(file, count++, new TimeMark(mark.offset(), discarded.millis(), discarded.origin()));
       }
       write(file, count++, mark);
@@ -124,7 +125,7 @@ public final class WriteTimesFile {
     Files.move(shorter, path, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** How many records precede the first valid one at or after this offset. */
+  /** Counts the records before the first valid record whose offset is at least {@code offset}. */
   private static long countBefore(FileChannel file, long offset) throws IOException {
     return countBefore(file, TimeMark::offset, offset);
   }

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Names the feature that an unknown command belongs to, if Millrace deliberately lacks it. */
+/** Maps unknown commands to the features that Millrace deliberately omits, such as search. */
 public final class AbsentFeatures {
   private static final Map<String, String> BY_PREFIX =
       Map.of(
@@ -86,8 +86,9 @@ public final class AbsentFeatures {
   private AbsentFeatures() {}
 
   /**
-   * Returns the feature of an unsupported command that is known to modify only that feature's own
-   * data; otherwise null. An unknown module's command could write any key.
+   * Returns the feature name if this unsupported command is safe to skip, otherwise null. A command
+   * is safe to skip if it is known to modify only its feature's own data. An unknown module's
+   * command could write any key.
    */
   public static @Nullable String ofSkippable(Request request) {
     if (request.command() != null || request.argc() < 2) {
@@ -95,7 +96,8 @@ public final class AbsentFeatures {
     }
     String name = publicName(request.text(0, NAME_BYTES_MAX));
     if (INDEX_DROPS.contains(name) || DROPS_WITH_KEYS.contains(name)) {
-      // If a drop deletes the indexed keys, the master propagates DELs plus a drop that keeps keys.
+      // Skip an index drop only if it keeps the indexed keys. When a drop deletes the keys, the
+      // master propagates DELs plus the key-preserving form of the drop.
       boolean keepsKeys =
           request.argc() == 2
               ? INDEX_DROPS.contains(name)
@@ -111,7 +113,7 @@ public final class AbsentFeatures {
     return name.startsWith("_ft.") ? name.substring(1) : name;
   }
 
-  /** The feature of the command with this name, or null. */
+  /** Returns the unsupported feature that the named command belongs to, or null. */
   public static @Nullable String of(String command) {
     String name = publicName(command);
     int dot = name.indexOf('.');

@@ -3,7 +3,7 @@ package dev.millrace.engine.pipeline;
 import dev.millrace.engine.command.Pauses.Held;
 
 /**
- * Stalls writers while the disk cannot keep up (L7). Other commands still run.
+ * Stalls write commands while the disk cannot keep up (law L7). Other commands still run.
  *
  * <p>Runs on: executor thread.
  */
@@ -11,6 +11,8 @@ public interface BackPressure {
   /** Which commands must wait at the given {@code System.nanoTime()}. */
   Held held(long nowNanos);
 
-  /** Called at the end of each round, after its stream bytes are published. */
+  /**
+   * Called after each executor loop iteration has published its writes to the replication stream.
+   */
   void published();
 }

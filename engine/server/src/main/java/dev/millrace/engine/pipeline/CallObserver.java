@@ -11,13 +11,21 @@ import dev.millrace.engine.protocol.Request;
  */
 @FunctionalInterface
 public interface CallObserver {
-  /** A command finished after {@code nanos}. For a blocked command, called when it is served. */
+  /**
+   * Called after a command ran for {@code nanos}. A blocked command is reported when it is served.
+   */
   void ran(Client client, Request request, Command command, long nanos);
 
-  /** A command blocked on keys. {@link #ran} follows only if a key serves it. */
+  /**
+   * Called when a command blocks on keys. {@link #ran} follows only if the command is later served
+   * with data.
+   */
   default void waits(Client client, Request request, Command command) {}
 
-  /** A command that feeds MONITOR itself (SKIP_MONITOR, used by scripts) is starting. */
+  /**
+   * Called at the start of a command that reports itself to MONITOR (SKIP_MONITOR), such as a
+   * script.
+   */
   default void begins(Client client, Request request, Command command) {}
 
   /** A script ran a command for {@code nanos}, through the script pseudo-client. */

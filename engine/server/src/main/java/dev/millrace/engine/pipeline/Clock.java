@@ -6,7 +6,8 @@ import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Wall time, read once per round of the executor and seen by every command of that round.
+ * Cached wall-clock time. It is refreshed once per executor loop iteration, so all commands of an
+ * iteration see the same time.
  *
  * <p>Owned by: executor thread.
  */
@@ -30,7 +31,8 @@ public final class Clock implements LongSupplier {
   }
 
   /**
-   * Makes the keyspace clock lag behind. Timeouts and periodic jobs are not affected.
+   * Makes the key expiry clock lag behind wall-clock time. Timeouts and periodic jobs are not
+   * affected.
    *
    * @param lagAt maps the current time to the lag in milliseconds
    */

@@ -3,31 +3,35 @@ package dev.millrace.engine.pipeline;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of the replication stream is committed, and so may leave this server. With asynchronous
- * replication all of it is. With voters a leader knows what its in-sync replicas have fsynced, and
- * a follower knows what its leader has announced.
+ * Tracks how much of the replication stream is committed. Only committed data may leave this
+ * server. With asynchronous replication, the whole stream counts as committed. With synchronous
+ * replication, a leader commits what its in-sync replicas have fsynced, and a follower learns the
+ * commit offset from the leader.
  *
- * <p>Owned by: executor thread; {@link #isSynchronous} and {@link #limit} by any.
+ * <p>Owned by: executor thread; any thread may call {@link #isSynchronous} and {@link #limit}.
  */
 public final class CommitOffset {
-  /** Lower than every offset: nothing may be acknowledged. */
+  /** A commit offset below every real offset, meaning that nothing may be acknowledged. */
   public static final long NOTHING = -1;
 
-  /** This node's role in its consensus group. */
+  /** Supplies this node's leadership status and commit offset from the consensus plugin. */
   public interface Source {
     /** Whether this node is the leader, as far as it knows. */
     boolean leads();
 
-    /** A leader's commit offset; {@link #NOTHING} unless it can confirm that it leads. */
+    /** Returns the commit offset, or {@link #NOTHING} unless this node is the confirmed leader. */
     long committed();
 
-    /** Confirms this node's reads while it is not the leader. */
+    /** Returns the check that read replies must pass while this node is a follower. */
     default Reads reads() {
       return Reads.UNCHECKED;
     }
   }
 
-  /** Confirms a follower's reads, in the order of their tickets. */
+  /**
+   * Decides when a follower may send read replies. Each reply gets a ticket (a sequence number),
+   * and tickets are confirmed in order.
+   */
   public interface Reads {
     /** The ticket of a reply that needs no confirmation. */
     long NO_TICKET = 0;
@@ -35,32 +39,38 @@ public final class CommitOffset {
     /** Releases every read immediately, however stale. */
     Reads UNCHECKED = _ -> NO_TICKET;
 
-    /** The ticket of a reply that shows the dataset at {@code offset} or earlier. */
+    /**
+     * Issues the ticket (sequence number) for a reply that read the dataset at or before {@code
+     * offset}.
+     */
     long ticketFor(long offset);
 
-    /** Replies up to this ticket may be sent. */
+    /** Returns the highest confirmed ticket. Read replies up to that ticket may be sent. */
     default long confirmedTicket() {
       return NO_TICKET;
     }
 
-    /** The commit offset established by the latest confirmation. */
+    /** The commit offset that the leader reported when it last confirmed reads. */
     default long confirmedOffset() {
       return 0;
     }
   }
 
   private volatile @Nullable Source source;
-  // The last commit offset confirmed as the current leader; otherwise 0.
+  // The last commit offset that this node confirmed as leader; 0 while it is not the leader.
   private long confirmed;
   private long announced;
   private volatile long published;
 
-  /** Makes replication synchronous. Only while the server starts. */
+  /** Enables synchronous replication. Call only during startup. */
   public void synchronizeBy(Source node) {
     source = node;
   }
 
-  /** Whether voters elect the master, which then waits for its in-sync replicas. */
+  /**
+   * Whether replication is synchronous: voters elect the master, and writes wait for its in-sync
+   * replicas.
+   */
   public boolean isSynchronous() {
     return source != null;
   }
@@ -95,25 +105,32 @@ public final class CommitOffset {
     }
   }
 
-  /** Caps {@code end} at the offset that may be sent to replicas and the change stream. */
+  /**
+   * Caps {@code end} at the commit offset, so that replicas and the change stream get only
+   * committed data.
+   */
   public long limit(long end) {
     return isSynchronous() ? Math.min(end, published) : end;
   }
 
-  /** Whether a reply may expose the dataset at this offset. Followers use tickets instead. */
+  /**
+   * Whether a reply may expose the dataset at this offset. Always true on a follower, whose replies
+   * are checked by {@link Reads} instead.
+   */
   boolean allowsReply(long offset) {
     return offset <= refresh() || !leads();
   }
 
   /**
-   * The offset up to which held replies and messages may be sent. Only if {@link #isSynchronous}.
+   * The offset up to which held replies and messages may be sent. Valid only if {@link
+   * #isSynchronous}.
    */
   long releasable() {
     long committed = refresh();
     return leads() ? committed : Math.max(published, reads().confirmedOffset());
   }
 
-  /** The read confirmation for this node's role; a leader needs only its commit offset. */
+  /** Returns the check for read replies. A leader needs no check beyond its commit offset. */
   Reads reads() {
     Source node = source;
     return node == null || node.leads() ? Reads.UNCHECKED : node.reads();

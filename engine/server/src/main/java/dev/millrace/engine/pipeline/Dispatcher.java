@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks and runs a decoded request. The checks follow Redis's order: unknown command, arity,
- * permissions and server state, then MULTI queueing. The command's effects enter the stream as one
- * unit.
+ * permissions and server state, then MULTI queueing. The command's writes enter the replication
+ * stream atomically.
  *
  * <p>This class is the hot path. {@link ErrorReplies} replies to a command that is rejected or
  * fails. Commands that do not come directly from a client are run by {@link TransactionDispatch}
@@ -60,14 +60,20 @@ public final class Dispatcher implements AutoCloseable {
   /** Null outside a cluster. */
   private @Nullable SlotCheck slots;
 
-  /** Notified after each unit, once its effects are in the stream and its reply is written. */
+  /**
+   * Notified after each command or transaction, once its writes are in the replication stream and
+   * its reply is buffered.
+   */
   @FunctionalInterface
   public interface UnitEnd {
-    /** Called at the end of a client's unit, including for a rejected or queued command. */
+    /** Called after each top-level command of a client, even a rejected or queued command. */
     void ended(Client client);
   }
 
-  /** Handlers receive {@code call}; the effects of finished units go to {@code sink}. */
+  /**
+   * Creates a dispatcher that passes {@code call} to command handlers. The writes of each finished
+   * command or transaction go to {@code sink}.
+   */
   public Dispatcher(
       Environment environment,
       Call call,
@@ -93,8 +99,8 @@ public final class Dispatcher implements AutoCloseable {
   /**
    * Runs, queues or refuses one command.
    *
-   * @param startNanos when it began
-   * @return when it ended, by {@code System.nanoTime()}
+   * @param startNanos the command's start time
+   * @return the command's end time, by {@code System.nanoTime()}
    */
   public long dispatch(Client client, Request request, long nowMillis, long startNanos) {
     call.current(client);
@@ -116,10 +122,10 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Rejects a command before it is paused, if it would be rejected anyway. As in Redis, only a
-   * command that could run is paused.
+   * Runs the admission checks on a command that is about to be paused. As in Redis, an invalid
+   * command is rejected at once instead of waiting.
    *
-   * @return false if no reply was written; the command is checked again at dispatch
+   * @return true if the command was rejected; otherwise it is checked again at dispatch
    */
   boolean refuses(Client client, Request request, long nowMillis) {
     call.current(client);
@@ -191,7 +197,10 @@ public final class Dispatcher implements AutoCloseable {
     return endNanos;
   }
 
-  /** Runs work that dispatches a slot migration's commands, which are one unit in the stream. */
+  /**
+   * Runs {@code work}, which dispatches commands of a slot migration. Their writes enter the
+   * replication stream atomically.
+   */
   public void asMigration(MigrationLabel label, Client client, Runnable work) {
     UnitEnd listener = unitEnd;
     unitEnd = _ -> {};
@@ -218,14 +227,14 @@ public final class Dispatcher implements AutoCloseable {
     this.slots = check;
   }
 
-  /** Sets the listener for the end of each unit. Only during startup. */
+  /** Sets the listener that is called after each command or transaction. Only during startup. */
   public void atUnitEnd(UnitEnd listener) {
     this.unitEnd = listener;
   }
 
   /**
-   * Dispatches another client's command while a script is busy. Commands not allowed in that state
-   * are rejected, and the script's pending effects are not flushed.
+   * Dispatches another client's command while a slow script is running. Only commands that are
+   * allowed during a script run. The script's pending writes are not propagated yet.
    *
    * @param refusal the error for a command that may not run
    */
@@ -244,10 +253,10 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Applies a command from the AOF or the master, skipping admission checks and keeping no reply.
+   * Applies a command from the AOF or the master. Skips admission checks and discards the reply.
    *
-   * @return null, or the command's name if it is {@link Unsupported}; for EXEC, the first such
-   *     command in the transaction, whose other commands have been applied
+   * @return a description of the command if it is {@link Unsupported}, otherwise null. For EXEC,
+   *     describes the first unsupported command; the rest of the transaction has been applied.
    */
   public @Nullable String apply(Client client, Request request, long nowMillis) {
     failedWrite = null;
@@ -266,12 +275,15 @@ public final class Dispatcher implements AutoCloseable {
     return unsupported != null ? unsupported : Unsupported.byDeclaration(request, queued);
   }
 
-  /** The name of the first supported write that failed in the last {@link #apply}; or null. */
+  /**
+   * Describes the first write that failed in the last {@link #apply} despite being supported. Null
+   * if there was none.
+   */
   public @Nullable String failedWrite() {
     return failedWrite;
   }
 
-  /** The number of changes to the dataset since the start, including those of failed commands. */
+  /** The number of changes to the dataset since startup, including changes by failed commands. */
   public long changesTotal() {
     return call.changesTotal();
   }
@@ -280,14 +292,18 @@ public final class Dispatcher implements AutoCloseable {
     String named =
         error instanceof CommandError refusal ? Unsupported.byError(command, refusal) : null;
     unsupported = unsupported == null ? named : unsupported;
-    // A script is also propagated when a command in it has failed.
+    // Ignore failures inside scripts, because a master propagates a script even if one of its
+    // commands failed.
     if (named == null && command.isWrite() && call.isReplayed() && !client.runsScript()) {
       String failed = Unsupported.countFailed(call.keyspace().skipped(), request, command, error);
       failedWrite = failedWrite == null ? failed : failedWrite;
     }
   }
 
-  /** Counts an unknown command and returns true, if {@code skip-unsupported-types} covers it. */
+  /**
+   * Returns whether {@code skip-unsupported-types} allows skipping this unknown command, and if so
+   * counts the skip.
+   */
   private boolean skip(Request request) {
     SkippedData skipped = call.keyspace().skipped();
     String feature = skipped.isAllowed() ? AbsentFeatures.ofSkippable(request) : null;
@@ -322,7 +338,10 @@ public final class Dispatcher implements AutoCloseable {
     return command;
   }
 
-  /** The error if this client may not run the command, regardless of server state; or null. */
+  /**
+   * Checks authentication, MULTI restrictions and ACLs. Returns the error, or null if the client
+   * may run the command.
+   */
   private @Nullable String forbidden(Client client, Request request, Command command) {
     if (!client.isAuthenticated() && !command.has(CommandFlag.NO_AUTH) && !access.isOpen()) {
       return "NOAUTH Authentication required.";
@@ -396,7 +415,7 @@ public final class Dispatcher implements AutoCloseable {
     if (client.blocker() instanceof KeyWait wait) {
       wait.spent(endNanos - startNanos);
       if (call.repliesAsRedis70()) {
-        // Later versions count a blocked command when it ends.
+        // Redis 7.0 counts the call when the command blocks; later versions count it when it ends.
         wait.countCall();
       }
       for (CallObserver observer : observers) {
@@ -481,7 +500,10 @@ public final class Dispatcher implements AutoCloseable {
     return waiters;
   }
 
-  /** The error that any client would get for this command now, whatever its keys; or null. */
+  /**
+   * Returns the error that the server's state causes for this command, for any client and any keys.
+   * Null if the command may run.
+   */
   public @Nullable String refusalForAll(Command command) {
     String outage = slots != null && command.touchesData() ? slots.outage(command.isWrite()) : null;
     return outage != null ? outage : refusal(command, Asked.TO_RUN);
@@ -502,19 +524,21 @@ public final class Dispatcher implements AutoCloseable {
     return null;
   }
 
-  /** Whether the stream has ended inside a unit: see {@link Effects#seal}. */
+  /**
+   * Whether the replication stream was closed in the middle of a command: see {@link Effects#seal}.
+   */
   boolean isSealed() {
     return effects.isSealed();
   }
 
-  /** Writes effects that arose outside any command (expiry, eviction) to the stream. */
+  /** Appends changes made outside any command (expiry, eviction) to the replication stream. */
   public void flushEffects() {
     effects.flushEachTo(sink);
   }
 
   /**
-   * Like {@link #flushEffects}, before a command runs. Inside a transaction or script, the effects
-   * are atomic and stay pending until its end.
+   * Like {@link #flushEffects}, for use just before a command runs. Does nothing and returns false
+   * inside a transaction or script, whose writes must be propagated atomically.
    */
   public boolean flushEffectsSoFar() {
     Client client = call.current();

@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers a command that is unknown, refused, redirected or has failed.
+ * Writes the error reply for an unknown, refused, redirected or failed command, and counts the
+ * error for INFO's {@code errorstats}.
  *
- * <p>As in Redis, a command that is rejected inside MULTI makes the later EXEC fail, and a rejected
- * EXEC discards the transaction; a command that fails while it runs does neither. Errors are
- * counted for INFO's {@code errorstats} here.
+ * <p>As in Redis, a command rejected inside MULTI makes the later EXEC fail, and a rejected EXEC
+ * discards the transaction. A runtime error does not abort the transaction.
  *
  * <p>Owned by: executor thread.
  */
@@ -51,7 +51,7 @@ final class ErrorReplies {
   void unknownSubcommand(Client client, Request request, Command container) {
     String text = UnknownCommand.refusal(request, container);
     if (request.is(1, MAINT_NOTIFICATIONS)) {
-      // Client libraries probe for this on every connect, so it is not counted as an error.
+      // Client libraries send MAINT_NOTIFICATIONS on every connect, so do not count the error.
       client.transaction().abort();
       client.reply().error(text);
     } else {

@@ -26,12 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The single thread that runs every command. Each round runs the batches published by the I/O
- * threads, resumes waiting clients, runs a slice of each background task, and then publishes the
- * new stream bytes and sends the replies, once per connection.
+ * The single thread that runs every command. Each loop iteration ("round") runs the request batches
+ * from the I/O threads, resumes waiting clients, and runs one step of each background task. The
+ * round then publishes its writes to the replication stream and flushes each connection's replies
+ * once.
  *
- * <p>L6: nothing here waits for a file, a socket or a lock. When the disk is too far behind (L7),
- * clients are paused at their next write ({@link BackPressure}), and all others continue.
+ * <p>Nothing here waits for a file, a socket or a lock (law L6). When the disk is too far behind,
+ * {@link BackPressure} pauses each client at its next write (law L7). Clients that do not write
+ * continue.
  *
  * <p>Owned by: executor thread.
  */
@@ -43,12 +45,12 @@ public final class Executor implements Runnable {
   private static final int FEW_ARGUMENTS = 4;
 
   /**
-   * A round ends and sends its replies after this many commands, so that I/O threads and clients
-   * can work in parallel with the next round.
+   * A loop iteration ends and sends its replies after this many commands. I/O threads and clients
+   * can then work in parallel with the next iteration.
    */
   private static final int COMMANDS_PER_ROUND = 256;
 
-  /** The pause between background slices on an idle server, which lets other threads run. */
+  /** The pause between steps of background work on an idle server. It lets other threads run. */
   private static final long REST_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   private static final long FINE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -71,7 +73,7 @@ public final class Executor implements Runnable {
   private final KeyWaiters.Server server = this::serve;
   private final @Nullable RequestBatch[] taken = new @Nullable RequestBatch[BATCHES_PER_ROUND];
 
-  /** The allowed pause before the next slices, in nanoseconds; -1 if no slice has work. */
+  /** Nanoseconds to pause before the next step of background work; -1 if there is no such work. */
   private long restBeforeSlices = -1;
 
   private int takenCount;
@@ -114,14 +116,17 @@ public final class Executor implements Runnable {
     this.network = replies.wakeLoops();
   }
 
-  /** Sets the work between rounds. Only before the thread starts. */
+  /**
+   * Sets the periodic jobs, the background tasks and the end-of-iteration callback. Call before the
+   * thread starts.
+   */
   public void between(Ticks byTheClock, List<Slice> everyRound, Runnable roundEnd) {
     this.roundEnd = roundEnd;
     this.ticks = byTheClock;
     this.slices = List.copyOf(everyRound);
   }
 
-  /** Ends the loop after its present round. Any thread. */
+  /** Stops the executor loop after the current iteration. Any thread. */
   public void stop() {
     stopped = true;
     ring.wake();
@@ -143,9 +148,13 @@ public final class Executor implements Runnable {
     }
   }
 
-  /** Waits for work and does it; returns the {@link System#nanoTime} at its end. */
+  /**
+   * Runs one loop iteration, first waiting for work. Returns the {@link System#nanoTime} at the
+   * end.
+   */
   private long runRound(long lastEnded) {
-    // Any command may send the journal a control event, such as a resync record.
+    // Accept commands only if the journal's ring has room. Any command may send the journal a
+    // control event, such as a resync record.
     boolean room = stream.takesControl();
     ring.await(moreWork ? lastEnded : nextWake(lastEnded, room), room);
     long now = environment.nanoTime();
@@ -159,12 +168,12 @@ public final class Executor implements Runnable {
     clients.expireBlocked(clock.getAsLong());
     resumeClients();
     if (restBeforeSlices >= 0 && !clients.withOutput().isEmpty()) {
-      // The replies do not wait for the next slices.
+      // Send the replies now, so that background work does not delay them.
       endRound();
     }
     runSlices();
     if (dispatcher.hasReady()) {
-      // Keys may have become ready through expiry or a control task.
+      // Expiry or a task from another thread may have signalled keys that clients are blocked on.
       serveReady();
     }
     moreWork = clients.hasRunnable();
@@ -181,7 +190,7 @@ public final class Executor implements Runnable {
   }
 
   private void tick(long now) {
-    // First, because periodic work may start processes, which would inherit the affinity.
+    // Refresh the CPU affinity first: periodic jobs may start processes, which would inherit it.
     ring.affinity().refresh();
     pauses.expire(clock.getAsLong());
     if (!pauses.isPaused(clock.getAsLong())) {
@@ -218,7 +227,8 @@ public final class Executor implements Runnable {
 
     for (Client client = clients.pollRunnable(); client != null; client = clients.pollRunnable()) {
       resume(client);
-      // Recheck after each client, because thousands of resumed writers could overshoot the limit.
+      // Recheck after each client, because thousands of resumed writers could overshoot the disk
+      // lag limit.
       Held next = backPressure.held(environment.nanoTime());
       if (next.compareTo(pauses.forDisk()) > 0) {
         pauses.forDisk(next);
@@ -263,8 +273,8 @@ public final class Executor implements Runnable {
   }
 
   /**
-   * Serves other clients while a script is busy: first the rest of this round's batches, then a
-   * bounded number of new ones. Only commands allowed during a busy script run.
+   * Serves other clients during a slow script. Runs the request batches already dequeued, then a
+   * bounded number of new batches. Only commands that are allowed during a script run.
    *
    * @param running the script's caller, whose incomplete reply is not sent
    * @param refusal the error for all other commands
@@ -296,9 +306,9 @@ public final class Executor implements Runnable {
   }
 
   /**
-   * Serves a bounded number of batches while this thread is loading the dataset, before the first
-   * round. The gatekeepers decide which commands may run. A key may be partly loaded, so no slice
-   * or tick runs.
+   * Serves a bounded number of request batches while this thread loads the dataset at startup. The
+   * {@link Gatekeeper}s decide which commands may run. No background or periodic work runs, because
+   * a key may be partly loaded.
    */
   public void serveBetweenKeys() {
     clock.refresh();
@@ -312,7 +322,10 @@ public final class Executor implements Runnable {
     endRound();
   }
 
-  /** Prefetches the first group of every batch together, which covers short batches entirely. */
+  /**
+   * Prefetches data for the first {@link LookAhead#GROUP} commands of every batch. Short batches
+   * need no further prefetching.
+   */
   private void lookAhead(int count) {
     if (count == 1 && batchTaken(0).count() == 1) {
       return;
@@ -342,7 +355,7 @@ public final class Executor implements Runnable {
   private Client clientOf(RequestBatch batch) {
     Client client = (Client) batch.connection().attachment();
     if (client == null) {
-      // The client connected after this round ran the control tasks.
+      // The client connected after this loop iteration had registered new connections.
       ring.runConnections();
       client = (Client) batch.connection().attachment();
     }
@@ -434,7 +447,10 @@ public final class Executor implements Runnable {
     }
   }
 
-  /** L1: disconnects a replica that triggered a reply, which it would mistake for stream data. */
+  /**
+   * Disconnects a replica whose command produced a reply. The replica would mistake the reply for
+   * part of the replication stream (law L1).
+   */
   private void disconnectAnswered(Client client, Request answered, long errors) {
     Connection connection = client.connection();
     if (connection != null) {
@@ -458,7 +474,7 @@ public final class Executor implements Runnable {
   }
 
   private void serveReady() {
-    // The unit that made a key ready may have taken long enough for it to expire.
+    // Refresh the clock: a ready key may have expired while the previous command ran.
     clock.refresh();
     dispatcher.waiters().serveReady(server);
   }
@@ -476,15 +492,19 @@ public final class Executor implements Runnable {
     return answered;
   }
 
-  /** Rejects a command that is about to be paused, if it would be rejected anyway. */
+  /**
+   * Runs the admission checks on a command that is about to be paused. Returns true if it was
+   * rejected.
+   */
   private boolean refuses(Reason wait, Client client, Request request, long nowMillis) {
-    // A migrating key may have expired here, and an ASK now would overtake its RESTORE.
+    // Skip the checks while waiting for MIGRATE. If the key has expired here, an ASK redirect could
+    // bring the client to the target node before the key's RESTORE arrives.
     return busy == null && wait != Reason.MIGRATE && dispatcher.refuses(client, request, nowMillis);
   }
 
   /**
-   * Suspends the client until its command is prepared, except during loading, when no round would
-   * resume it.
+   * Suspends the client until the command's {@link Preparation} is done. Never suspends during
+   * loading, because the executor loop is not yet running to resume the client.
    */
   private boolean mustPrepare(Client client, Request request, Command command) {
     Preparation needed = command.preparation(request);
@@ -510,7 +530,7 @@ public final class Executor implements Runnable {
   private void endRound() {
     dispatcher.flushEffects();
     roundEnd.run();
-    // An ACK received in this round may release other clients' replies.
+    // A replica ACK received in this iteration may release other clients' replies.
     gate.release();
     List<Client> withOutput = clients.withOutput();
     if (!withOutput.isEmpty()) {
@@ -545,7 +565,7 @@ public final class Executor implements Runnable {
     gate.send(client, finished ? batch : null, offset);
   }
 
-  /** Returns the batch of a disconnected client. Executor thread. */
+  /** Hands a disconnected client's request batch back to its connection. Executor thread. */
   public static void abandon(Client client) {
     RequestBatch batch = client.batch();
     client.closeAfterReply();

@@ -34,7 +34,10 @@ public final class ExecutorCalls {
     this.executor = executor;
   }
 
-  /** Returns the result of work that must not fail: a failure is thrown on the executor too. */
+  /**
+   * Runs work that must not fail, and returns its result. An exception is thrown on both the
+   * executor and the calling thread.
+   */
   public <T> T call(Supplier<T> work) throws InterruptedException {
     try {
       return start(work, failure -> true).get();
@@ -51,7 +54,10 @@ public final class ExecutorCalls {
     });
   }
 
-  /** Returns the result of work whose failure is thrown to the caller only. Ignores interrupts. */
+  /**
+   * Runs work and returns its result. An exception is thrown only on the calling thread. Ignores
+   * interrupts.
+   */
   public <T> T ask(Supplier<T> work) {
     try {
       return start(work, failure -> false).join();

@@ -8,8 +8,8 @@ import dev.millrace.engine.net.Connection.Wait;
 import java.util.function.LongSupplier;
 
 /**
- * Pauses a client that has too many unread replies (L7), and reports to each connection why its
- * batch is waiting, so that the limits cannot cause a deadlock.
+ * Pauses a client that has too many unread replies (law L7). Also tells each connection why its
+ * requests are waiting, so that the input and output buffer limits cannot deadlock.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,7 +26,10 @@ final class FlowControl {
     this.clockMillis = clockMillis;
   }
 
-  /** Whether to stop running the batch, because the client must read first or is being closed. */
+  /**
+   * Whether to stop running the client's commands, because the client has too many unread replies
+   * or is being closed.
+   */
   boolean holdsBack(Client client) {
     Connection connection = client.connection();
     if (connection == null
@@ -42,7 +45,7 @@ final class FlowControl {
     return true;
   }
 
-  /** Applies the output limits before sending, and reports the client's wait to its connection. */
+  /** Applies the output limits, and tells the connection what the client is waiting for. */
   void beforeSend(Client client) {
     if (client.waitingBytes() > output.harmlessBytes()) {
       boolean _ = output.holdsBack(client);

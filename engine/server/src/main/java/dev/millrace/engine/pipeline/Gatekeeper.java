@@ -20,7 +20,7 @@ public interface Gatekeeper {
     /** Sent by a client, to be queued in a transaction. */
     TO_QUEUE,
 
-    /** It was blocked on keys, and one of them is ready. */
+    /** Blocked on keys, and about to resume because a key is ready. */
     TO_RESUME,
 
     /** Run by EXEC or a script on behalf of a client. */
@@ -35,6 +35,6 @@ public interface Gatekeeper {
    */
   @Nullable String refusal(Command command, Asked asked);
 
-  /** This gatekeeper has just refused a command of that client, or of its script. */
+  /** Called after this gatekeeper refuses a command from the client or from the client's script. */
   default void refused(Client client) {}
 }

@@ -9,10 +9,12 @@ import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.struct.Dict;
 
 /**
- * Prefetches the data of upcoming commands in groups, so that the executor stalls on memory once
- * per group instead of several times per command. The stages are key buckets, key entries and, for
- * commands on a large collection, member buckets and members. In a dataset larger than the CPU
- * caches, these misses dominate the cost of a short command.
+ * Prefetches the data of upcoming commands into the CPU cache, one group of commands at a time. The
+ * executor then stalls on memory once per group instead of several times per command. In a dataset
+ * larger than the CPU caches, such stalls dominate the cost of a short command.
+ *
+ * <p>Each key's hash bucket is loaded first, then its entry. For a large collection, the member's
+ * bucket and the member follow.
  *
  * <p>Prefetching is speculative: a SELECT or another earlier command in the batch may make it
  * useless.
@@ -20,7 +22,10 @@ import dev.millrace.engine.struct.Dict;
  * <p>Owned by: executor thread.
  */
 public final class LookAhead {
-  /** Commands prefetched together; about the number of outstanding loads that a core supports. */
+  /**
+   * The number of commands prefetched together. A CPU core supports about this many outstanding
+   * loads.
+   */
   public static final int GROUP = 16;
 
   /** The maximum number of keys prefetched for one command; more would not stay in the caches. */
@@ -33,7 +38,7 @@ public final class LookAhead {
   private final long[] entries = new long[GROUP];
   private int found;
 
-  // Members of which only the buckets have been prefetched.
+  // Collection members still to be prefetched. Their hash buckets are already loaded.
   private final long[] dicts = new long[GROUP];
   private final long[] memberHashes = new long[GROUP];
   private int members;
@@ -46,9 +51,9 @@ public final class LookAhead {
   }
 
   /**
-   * Called before the group at {@code from} runs. Prefetches its entries and members, and the next
-   * group's buckets, which load while this group runs. The first group was prefetched when the
-   * batch was taken.
+   * Called before the group of commands at index {@code from} runs. Prefetches that group's key
+   * entries and collection members, and the next group's hash buckets. The first group was already
+   * prefetched when the batch was dequeued.
    */
   public void advance(RequestBuffer batch, int from, int databaseIndex) {
     if (from > 0) {
@@ -60,7 +65,9 @@ public final class LookAhead {
     loadBuckets(batch, from + GROUP, databaseIndex);
   }
 
-  /** Prefetches everything for the first group, when only one batch is being processed. */
+  /**
+   * Runs all prefetch stages for the first group of commands. Used when processing a single batch.
+   */
   public void begin(RequestBuffer batch, int databaseIndex) {
     loadBuckets(batch, 0, databaseIndex);
     loadEntries(batch, 0, databaseIndex);
@@ -69,7 +76,7 @@ public final class LookAhead {
     endMembers();
   }
 
-  /** Prefetches the buckets of the group that starts at {@code from}. */
+  /** Prefetches the keys' hash buckets for the group of commands at index {@code from}. */
   public void loadBuckets(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);
     int end = Math.min(batch.count(), from + GROUP);
@@ -82,8 +89,8 @@ public final class LookAhead {
   }
 
   /**
-   * Finds the group's entries in the prefetched buckets. Call {@link #endEntries} to prefetch the
-   * last of them.
+   * Finds and prefetches the key entries for a group of commands. Call {@link #endEntries}
+   * afterwards to prefetch the entries still pending.
    */
   public void loadEntries(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);
@@ -130,8 +137,8 @@ public final class LookAhead {
   }
 
   /**
-   * Prefetches the group's members through the prefetched entries. The last ones get only their
-   * buckets, so {@link #endMembers} must follow before anything is modified.
+   * Prefetches the collection members for a group of commands, whose key entries are already
+   * loaded. Some members stay pending, so call {@link #endMembers} before modifying the dataset.
    */
   public void loadMembers(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);
@@ -155,7 +162,7 @@ public final class LookAhead {
     }
   }
 
-  /** Prefetches the members whose buckets were prefetched. */
+  /** Prefetches the collection members that {@link #loadMembers} left pending. */
   public void endMembers() {
     for (int i = 0; i < members; i++) {
       touched += Dict.touchEntryStored(dicts[i], memberHashes[i]);

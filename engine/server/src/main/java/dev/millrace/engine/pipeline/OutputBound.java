@@ -3,7 +3,7 @@ package dev.millrace.engine.pipeline;
 import dev.millrace.engine.command.Client;
 
 /**
- * Limits the pending output of a client that does not read (L7).
+ * Limits the pending output of a client that does not read its replies (law L7).
  *
  * <p>Owned by: executor thread.
  */
@@ -12,9 +12,9 @@ public interface OutputBound {
   long harmlessBytes();
 
   /**
-   * Checks a client above {@link #harmlessBytes}, and closes it if it exceeds its limit.
+   * Closes the client if it exceeds its output limit. Call only above {@link #harmlessBytes}.
    *
-   * @return true if its remaining commands must wait until it has read
+   * @return true if the client must read its replies before more of its commands run
    */
   boolean holdsBack(Client client);
 }

@@ -1,6 +1,6 @@
 package dev.millrace.engine.pipeline;
 
-/** Work the executor does from time to time, between rounds; each call is short. */
+/** A short job that the executor runs periodically, between commands. */
 @FunctionalInterface
 public interface Periodic {
   /** Runs ten times a second; once a second on an idle server ({@link Ticks}). */

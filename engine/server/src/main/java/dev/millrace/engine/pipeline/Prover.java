@@ -5,13 +5,14 @@ import dev.millrace.engine.memory.Memory;
 import java.util.zip.CRC32C;
 
 /**
- * Makes the {@link Proof} of a command without allocating. Each result is valid until the next.
+ * Builds a command's checksum record ({@link Proof}) without allocating. The returned array is
+ * reused by the next call.
  *
  * <p>Owned by: executor thread.
  */
 final class Prover {
 
-  // CRC32C takes no address. A piece of this size stays in the CPU's first cache.
+  // A copy buffer, because CRC32C cannot read from a raw address. It fits in the CPU's L1 cache.
   private final byte[] piece = new byte[8192];
   private final byte[] proof = Proof.blank();
   private final CRC32C crc = new CRC32C();

@@ -3,9 +3,10 @@ package dev.millrace.engine.pipeline;
 import dev.millrace.engine.command.Client;
 
 /**
- * Lets a replica attach to a master that cannot write to its disk. Like a health check, a replica
- * starts with PING, but it tolerates only three specific errors. A health check must still fail, so
- * a connection's first PING gets one of those three errors, followed by the real cause.
+ * Lets a replica attach to a master that cannot write to its disk. Such a master must fail PING,
+ * for the sake of health checks. But a replica's handshake also starts with PING, and tolerates
+ * only three specific errors. A connection's first PING therefore gets a tolerated error, with the
+ * real cause appended.
  *
  * <p>Stateless; any thread.
  */
@@ -14,7 +15,10 @@ final class ReplicaGreeting {
 
   private ReplicaGreeting() {}
 
-  /** The error for a PING that is refused for this reason. */
+  /**
+   * Returns the error reply for a refused PING, in a form that a connecting replica tolerates if
+   * the cause is MISCONF.
+   */
   static String refusal(Client client, String reason) {
     if (client.commands() > 0 || !reason.startsWith("MISCONF")) {
       return reason;

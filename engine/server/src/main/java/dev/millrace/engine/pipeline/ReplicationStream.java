@@ -15,12 +15,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only writer of the replication stream: inserts SELECT when the database changes, decides
- * where segments end, and publishes the end offset to the journal and the feeder.
+ * The only writer of the replication stream. Inserts SELECT when the database changes, decides
+ * where AOF segments end, and publishes the end offset to the journal and feeder threads.
  *
- * <p>L1: segments and replicas get exactly the bytes appended here. Segments end between units,
- * never inside MULTI/EXEC, and begin with SELECT. A replica's segments may lack that SELECT,
- * because it stores the master's bytes verbatim; the base then records the selected database.
+ * <p>Segments and replicas get exactly the bytes appended here (law L1). Segments begin with SELECT
+ * and end between commands, never inside MULTI/EXEC. A replica stores the master's bytes verbatim,
+ * so its segments may lack that SELECT. The base snapshot then records the selected database.
  *
  * <p>Owned by: executor thread.
  */
@@ -47,7 +47,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   private long restartOffset;
   private boolean following;
 
-  // The database selected at the end of the stream. Unlike the selected field, it is never reset.
+  // The database selected at the end of the stream. Unlike 'selected', it is not cleared to force a
+  // SELECT.
   private int databaseAtEnd;
 
   // The offset range of the latest uninterrupted run of PINGs and GETACKs.
@@ -127,7 +128,10 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return StockBarrier.beginsWithSelect(MemorySegment.ofArray(head).asSlice(0, length));
   }
 
-  /** Sets a callback that runs before appending bytes that a stock server would misread. */
+  /**
+   * Sets the callback that runs when a segment is about to start without a needed SELECT. Stock
+   * Redis would replay such a segment into the wrong database.
+   */
   public void onMisread(LongConsumer segment) {
     onMisread = segment;
   }
@@ -149,7 +153,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     databaseAtEnd = database;
   }
 
-  /** How often {@link #restartAt} was called. */
+  /** The number of calls to {@link #restartAt}. */
   public long restarts() {
     return restarts;
   }
@@ -210,7 +214,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     appendNeutral(GETACK);
   }
 
-  /** Appends the parts of a command that changes no dataset. */
+  /** Appends one command that does not change the dataset, given as consecutive byte arrays. */
   private void appendNeutral(byte[]... parts) {
     if (following) {
       return;
@@ -233,7 +237,9 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     neutralEnd = offset();
   }
 
-  /** The end of the last dataset change, excluding this server's trailing PINGs and GETACKs. */
+  /**
+   * The offset after the last dataset change. Excludes this server's trailing PINGs and GETACKs.
+   */
   public long changesEnd() {
     return offset() == neutralEnd ? neutralStart : offset();
   }
@@ -244,8 +250,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Resumes inside an existing segment, because a restart does not open a new one. The next roll
-   * must end that segment even if nothing was appended since.
+   * Continues the AOF's last segment after a restart. The next {@link #roll} then ends that
+   * segment, even if nothing was appended since the restart.
    *
    * @param start replication offset of the segment's first byte
    */
@@ -260,7 +266,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Ends the current segment here, between two units.
+   * Ends the current AOF segment. Call between commands, outside a transaction.
    *
    * @return the offset where the next segment begins
    */
@@ -277,7 +283,10 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return here;
   }
 
-  /** Publishes the round's bytes to the journal and the feeder, and rolls a full segment. */
+  /**
+   * Publishes newly appended bytes to the journal and feeder threads. Rolls the segment if it is
+   * full.
+   */
   public void publish() {
     long here = backlog.appendedOffset();
     announce(here);
@@ -296,7 +305,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Sends the journal and the feeder a control event at the current offset. Call between units.
+   * Sends the journal and feeder threads a control event at the current offset. Call between
+   * commands, outside a transaction.
    *
    * @throws AssertionError if the ring has no room for another control event; see {@link #hasRoom}
    */

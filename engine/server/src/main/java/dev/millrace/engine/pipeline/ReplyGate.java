@@ -11,17 +11,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds each reply until the stream that precedes it is safe: written to the AOF with {@code
- * aof-write-before-reply}, fsynced with {@code appendfsync always}, or committed with voters. In
- * the last two cases reads are held too, because they may have seen an unsafe write. Commands that
- * read no data, such as PING and INFO, never wait for the disk. A follower's linearizable reads
- * wait for its leader's confirmation.
+ * Holds each reply until all earlier writes are safe. Safe means written to the AOF ({@code
+ * aof-write-before-reply}), fsynced ({@code appendfsync always}), or committed (synchronous
+ * replication). When waiting for an fsync or a commit, read replies are held too, because they may
+ * expose an unsafe write. Commands that read no data, such as PING and INFO, never wait for the
+ * disk. A follower's linearizable reads wait for its leader's confirmation.
  *
- * <p>Each fsync covers everything appended during the previous one (group commit). The journal then
- * wakes the executor, which releases the covered replies.
+ * <p>Each fsync covers everything appended during the previous fsync (group commit). The journal
+ * then wakes the executor, which releases the covered replies.
  *
- * <p>Bounded (L7): a client has at most one finished batch here, and held messages count toward its
- * output limits.
+ * <p>The queue is bounded (law L7): a client has at most one finished batch here, and held messages
+ * count toward its output limits.
  *
  * <p>Owned by: executor thread.
  */
@@ -60,7 +60,7 @@ public final class ReplyGate {
   private Until until = Until.NOW;
 
   /**
-   * Creates an open gate.
+   * Creates a gate that initially does not wait for the disk.
    *
    * @param writtenOffset the offset up to which the stream survives a process crash
    * @param durableOffset the offset up to which the AOF is fsynced
@@ -78,19 +78,20 @@ public final class ReplyGate {
   }
 
   /**
-   * Holds a client's replies from this round on, while its command is persisted outside the stream.
-   * The client is not suspended, so this also works in a transaction or a script. All replies held
-   * later queue behind these.
+   * Holds a client's unsent and future replies while {@code isPending} is true. Used when a command
+   * is persisted outside the AOF, such as by the RDB save after FLUSHALL. The client is not
+   * suspended, so this also works in a transaction or a script. Any replies held later queue behind
+   * this client's replies.
    *
-   * @param isPending may replace the condition of this client's previous call, so it must stay true
-   *     at least as long
+   * @param isPending may replace the condition from this client's previous call, so it must stay
+   *     true at least as long as that condition
    */
   public void holdWhile(Client client, BooleanSupplier isPending) {
     if (client.connection() == null) {
       return;
     }
     Held entry = held.peekLast();
-    // Reuse the last entry, so that a script calling this in a loop cannot grow the queue (L7).
+    // Reuse the last entry, so that a script calling this in a loop cannot grow the queue (law L7).
     if (entry == null || entry.isPending == null || !client.equals(entry.client)) {
       entry = spare.isEmpty() ? new Held() : spare.pop();
       entry.offset = Long.MIN_VALUE;
@@ -105,17 +106,17 @@ public final class ReplyGate {
   }
 
   /**
-   * Sends or holds the replies written to {@code client} in this round.
+   * Sends or holds the replies written to {@code client} in this executor loop iteration.
    *
    * @param completes the client's batch, if it is finished
-   * @param offset replication offset at the end of the round
+   * @param offset replication offset at the end of the iteration
    */
   void send(Client client, @Nullable RequestBatch completes, long offset) {
     boolean sawData = client.sawData();
     boolean sawKeys = client.sawKeys();
     boolean gotMessage = client.gotMessage();
     client.gotMessage(false);
-    // Keep the flag for a waiting command, whose later reply may contain data it has already read.
+    // Keep sawData set while a command waits: its later reply may contain data it has already read.
     client.sawData(sawData && completes == null);
     Connection connection = client.connection();
     if (connection == null) {
@@ -141,7 +142,10 @@ public final class ReplyGate {
     held.add(entry);
   }
 
-  /** Pub/sub, keyspace events, invalidations and MONITOR wait for the commit on a follower too. */
+  /**
+   * Whether push messages (pub/sub, keyspace events, invalidations, MONITOR) must wait until {@code
+   * offset} is committed. Applies to followers too.
+   */
   private boolean holdsMessage(long offset) {
     return commit.isSynchronous() && offset > commit.releasable();
   }

@@ -5,6 +5,6 @@ package dev.millrace.engine.pipeline;
  *
  * @param bound limits a client's unread output
  * @param gate holds replies until the data they expose is safe
- * @param wakeLoops wakes the event loops to send; called once per round
+ * @param wakeLoops wakes the event loops to send; called once per executor loop iteration
  */
 public record ReplyPath(OutputBound bound, ReplyGate gate, Runnable wakeLoops) {}

@@ -15,13 +15,13 @@ import org.jctools.queues.varhandle.MpscUnboundedVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries batches from the I/O threads to the executor: a multi-producer, single-consumer Disruptor
- * ring. The consumer runs its own loop, because it also has timers.
+ * Carries request batches from the I/O threads to the executor: a multi-producer, single-consumer
+ * Disruptor ring. The executor polls the ring in its own loop, because it also has timers.
  *
- * <p>L7: the ring is bounded. When it is full, {@link #offer} returns false and the I/O thread
- * stops reading. A separate queue holds infrequent control tasks (connects, disconnects, snapshot
- * completion). It never rejects one, because each connection and background job submits a bounded
- * number.
+ * <p>The ring is bounded (law L7). When it is full, {@link #offer} returns false and the I/O thread
+ * stops reading. Infrequent control tasks (connects, disconnects, snapshot completion) are queued
+ * separately and never rejected. That is safe because each connection and background job submits a
+ * bounded number of tasks.
  */
 public final class RequestRing {
   /** The ring's capacity in batches, shared by all clients. */
@@ -29,7 +29,10 @@ public final class RequestRing {
 
   private static final int CONTROL_CHUNK = 256;
 
-  /** With a core to spare, the executor polls for about as long as a wake-up takes. */
+  /**
+   * How long the executor spins before sleeping, if there is a spare core. A thread wake-up takes
+   * about this long.
+   */
   private static final long SPIN_NANOS = 10_000;
 
   private static final EventTranslatorOneArg<Slot, RequestBatch> INTO_SLOT =
@@ -39,7 +42,10 @@ public final class RequestRing {
     @Nullable RequestBatch batch;
   }
 
-  /** Publishing does not signal; {@link #wakeForBatches} signals once for all published batches. */
+  /**
+   * A wait strategy that never signals. Instead, {@link #wakeForBatches} wakes the executor once
+   * for all published batches.
+   */
   private static final class Unsignalled implements WaitStrategy {
     @Override
     public long waitFor(
@@ -70,7 +76,7 @@ public final class RequestRing {
   private long next;
 
   /**
-   * A ring.
+   * Creates an empty ring.
    *
    * @param capacity number of batches, a power of two
    */
@@ -103,12 +109,13 @@ public final class RequestRing {
   public void lendCore() {
     boolean isHere = affinity.bindHere();
     doorbell.ring();
-    // The caller stays runnable. If it slept, the replies would wake it on another core.
+    // Yield instead of sleeping. A sleeping I/O thread would be woken on another core when the
+    // replies arrive.
     if (isHere && !doorbell.isAsleep()) {
       environment.yieldCore();
     }
     if (!doorbell.isAsleep()) {
-      // This may be a long command, which Linux must be free to move off a busy core.
+      // The executor may be running a long command, so let Linux move it off this busy core.
       affinity.release();
     }
   }
@@ -138,7 +145,7 @@ public final class RequestRing {
     doorbell.ring();
   }
 
-  /** Wakes the executor for another round. Any thread. */
+  /** Wakes the executor for another loop iteration. Any thread. */
   public void wake() {
     woken = true;
     doorbell.ring();
@@ -166,7 +173,8 @@ public final class RequestRing {
     }
     woken = false;
     if (!batchesToo || !ring.isAvailable(next)) {
-      // No event loop is waiting for this work, and it may take arbitrarily long.
+      // Unbind the executor from the I/O thread's core. No I/O thread is waiting for the coming
+      // work, which may take arbitrarily long.
       affinity.release();
     }
   }
@@ -183,8 +191,8 @@ public final class RequestRing {
   }
 
   /**
-   * Runs the currently queued control tasks. Tasks that they submit run in the next round, so that
-   * long work can proceed incrementally. Executor thread.
+   * Runs the currently queued control tasks. Newly submitted tasks wait for the next loop
+   * iteration, so that long work can proceed incrementally. Executor thread.
    */
   public void runControl() {
     runConnections();

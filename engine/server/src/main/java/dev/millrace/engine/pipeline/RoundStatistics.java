@@ -1,8 +1,9 @@
 package dev.millrace.engine.pipeline;
 
 /**
- * Counts the executor's rounds, which INFO reports as event loop cycles, and the batches that they
- * take. A batch is what one read from a client's socket contained. It reads no clock itself.
+ * Counts executor loop iterations ("rounds") and the request batches that they run. INFO reports
+ * rounds as event loop cycles. A batch holds the commands from one socket read. Callers supply all
+ * durations; this class reads no clock.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,7 +38,7 @@ public final class RoundStatistics {
     return roundsWithBatches;
   }
 
-  /** The duration of all rounds, without the waits between them. */
+  /** The total duration of all executor loop iterations, excluding idle waits. */
   public long micros() {
     return nanos / 1000;
   }

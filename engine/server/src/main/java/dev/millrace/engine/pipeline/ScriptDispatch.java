@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the commands that a script calls.
  *
- * <p>They belong to the caller's unit: nothing here writes effects to the replication stream, so
- * the script may still discard them. ACL and hash slot checks apply to the script's caller, not to
- * the client that runs the commands.
+ * <p>Their writes stay pending as part of the calling command, so the script may still keep them
+ * out of the replication stream. ACL and hash slot checks apply to the script's caller, not to the
+ * script's pseudo-client.
  *
  * <p>Owned by: executor thread.
  */

@@ -1,8 +1,9 @@
 package dev.millrace.engine.pipeline;
 
 /**
- * Incremental background work on the dataset, such as a snapshot walk, rehashing, lazy freeing or
- * active expiry. The executor runs one short step per round, so that commands are not delayed.
+ * Incremental background work on the dataset, such as a snapshot scan, rehashing, lazy freeing or
+ * active expiry. The executor runs one short step per loop iteration, so that commands are not
+ * delayed.
  */
 @FunctionalInterface
 public interface Slice {
@@ -14,8 +15,8 @@ public interface Slice {
   boolean run(long nowMillis);
 
   /**
-   * Whether the work is not urgent. If so, an otherwise idle executor pauses briefly between steps
-   * to let other threads run.
+   * Whether an otherwise idle executor may pause briefly between steps, to let other threads run.
+   * Urgent work returns false.
    */
   default boolean mayRest() {
     return true;

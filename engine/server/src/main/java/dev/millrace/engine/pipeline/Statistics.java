@@ -28,12 +28,14 @@ public final class Statistics {
   private long unexpectedErrorReplies;
   private final Map<String, Long> errorsByCode = new TreeMap<>();
 
-  /** Records the start of a client's or master's command, except during a busy script. */
+  /**
+   * Counts the start of a top-level command for {@link #progress}. Not called during a busy script.
+   */
   void unitBegun() {
     units.setOpaque(units.getPlain() + 1);
   }
 
-  /** Changes whenever the executor starts another command. Any thread. */
+  /** A counter that increases whenever the executor starts another command. Any thread. */
   public long progress() {
     return units.getOpaque();
   }
@@ -107,7 +109,7 @@ public final class Statistics {
     queryBufferDisconnections += error.isBufferLimit() ? 1 : 0;
   }
 
-  /** A client was disconnected because too many of its requests were waiting. */
+  /** Counts a client that was disconnected for having too many pending requests. */
   public void queryBufferExceeded() {
     queryBufferDisconnections++;
   }
@@ -121,7 +123,7 @@ public final class Statistics {
     return rounds;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counters, for CONFIG RESETSTAT. */
   public void reset() {
     rounds.reset();
     queryBufferDisconnections = 0;

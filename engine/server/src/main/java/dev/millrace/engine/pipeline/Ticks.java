@@ -16,7 +16,8 @@ public final class Ticks {
   static final long IDLE_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Long enough to finish a request's follow-up work, and short enough to keep health checks cheap.
+   * The time without activity after which the server counts as idle. Long enough to finish a
+   * request's follow-up work, and short enough that health checks cause few extra ticks.
    */
   private static final long IDLE_AFTER_NANOS = 3 * PERIOD_NANOS;
 
@@ -26,7 +27,7 @@ public final class Ticks {
   private long dueNanos;
 
   /**
-   * Runs each in the order given.
+   * Schedules the periodic jobs, which run in list order.
    *
    * @param hasTimers whether something may become due without a request, such as a key's expiry
    */
@@ -41,7 +42,10 @@ public final class Ticks {
     dueNanos = now + PERIOD_NANOS;
   }
 
-  /** Records executor activity, which may have set a timer. */
+  /**
+   * Records executor activity and restores the normal tick rate, because the activity may have set
+   * a timer.
+   */
   void active(long now) {
     activeNanos = now;
     if (dueNanos - now > PERIOD_NANOS) {

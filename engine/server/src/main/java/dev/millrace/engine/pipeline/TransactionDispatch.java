@@ -11,9 +11,9 @@ import dev.millrace.engine.command.transaction.TransactionRunner;
 import dev.millrace.engine.protocol.Request;
 
 /**
- * Runs EXEC: the queued commands as one unit, or none of them if one was rejected or a watched key
- * has changed. ACL rules are checked again for each, because they may have changed since it was
- * queued.
+ * Implements EXEC by running the queued commands atomically. Runs nothing if a command was rejected
+ * while queueing or a watched key has changed. Each command is checked against the ACL again,
+ * because the rules may have changed since MULTI.
  *
  * <p>Owned by: executor thread.
  */
@@ -63,7 +63,8 @@ final class TransactionDispatch implements TransactionRunner {
       transaction.select(i, queued);
       at = runQueued(client, nowMillis, at);
     }
-    // The effects reference bytes in the queue, so flush them before it is released.
+    // Propagate the writes before freeing the transaction queue, because they point into its
+    // memory.
     effects.flushTo(sink);
     transaction.close();
     client.executed(replyStart);

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports error replies to a master or a replica, which never reads them. A command that succeeded
- * there and fails here indicates that the datasets have diverged. The errors are counted in {@code
- * unexpected_error_replies} and logged with Redis's wording.
+ * Reports errors caused by commands on a replication link, where the peer never reads replies. If a
+ * command succeeded on the master but fails on this replica, the datasets have diverged. The errors
+ * are counted in {@code unexpected_error_replies} and logged with Redis's wording.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +33,7 @@ public final class UnexpectedErrors {
     report("This replica is sending an error to its master", request, reply, errors);
   }
 
-  /** A replica sent a command that failed. */
+  /** Reports a failed command from a replica. */
   void toReplica(Request request, ReplyWriter reply, long errors) {
     report("This master is sending an error to its replica", request, reply, errors);
   }

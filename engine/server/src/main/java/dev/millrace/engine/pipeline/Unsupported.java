@@ -27,7 +27,8 @@ public final class Unsupported {
   /**
    * Describes a command that is unknown or has the wrong arity; otherwise returns null.
    *
-   * @param queued whether it may be in a transaction, where even a malformed PING aborts the EXEC
+   * @param queued whether the command may be in a transaction, where even a malformed PING aborts
+   *     the EXEC
    */
   public static @Nullable String byDeclaration(Request request, boolean queued) {
     Command command = (Command) request.command();
@@ -78,8 +79,8 @@ public final class Unsupported {
   }
 
   /**
-   * Other errors are harmless: failed scripts are propagated too, and REPLCONF and PUBLISH change
-   * no data.
+   * Whether a failure of this command can make the dataset diverge. Scripts are excluded, because a
+   * master propagates failed scripts too. REPLCONF and PUBLISH change no data.
    */
   private static boolean matters(Command command) {
     return command.isWrite() || command.name().equals("select") || command.name().equals("multi");

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * Resumes commands that are blocked on keys, such as BLPOP, once a key is ready.
  *
  * <p>As in Redis 7.2 and later, the command runs as if it had just arrived: permissions and limits
- * are checked again, and its keys are tried in the order of its arguments. With {@code
- * redis-version 7.0} it is not checked again, and takes from the key that became ready first.
+ * are checked again, and its keys are tried in argument order. With {@code redis-version 7.0} the
+ * command is not checked again, and uses the key that became ready first.
  *
- * <p>Each attempt is a unit of its own in the replication stream, and observers see the command end
- * once, with the time of all its attempts.
+ * <p>Each attempt to serve the command is propagated separately. A {@link CallObserver} is notified
+ * only at the end, with the total time of all attempts.
  *
  * <p>Owned by: executor thread.
  */
@@ -78,7 +78,8 @@ final class WaiterDispatch {
   }
 
   /**
-   * Serves the clients blocked on ready keys, each as a separate unit. Call between units.
+   * Serves the clients blocked on ready keys, and propagates each client's writes separately. Call
+   * between commands, outside a transaction.
    *
    * @param server called for each client; wraps {@link #serve}
    */
@@ -94,7 +95,7 @@ final class WaiterDispatch {
    */
   boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
     long startNanos = environment.nanoTime();
-    dispatcher.flushEffects(); // earlier expirations are not part of this unit
+    dispatcher.flushEffects(); // propagate earlier expirations separately
     client.selectBlocked(served);
     Command command = wait.command();
     String refusal = call.repliesAsRedis70() ? null : refusalNow(client, command);
@@ -127,13 +128,17 @@ final class WaiterDispatch {
   private @Nullable String refusalNow(Client client, Command command) {
     String denied =
         client.user().mayDoAll() ? null : dispatcher.access().refusal(client, served, command);
-    // A read is served even if the load that made its key ready is still in progress.
+    // Reads skip the server-state check: the dataset load that made the key ready may still be
+    // running.
     return denied != null || !command.isWrite()
         ? denied
         : dispatcher.refusal(command, Asked.TO_RESUME);
   }
 
-  /** Marks the keys of timed waits that are due, so that they are served next. */
+  /**
+   * Marks a blocked command's keys as ready once its wake-up time is due, so that the command is
+   * retried.
+   */
   void tickKeyWaits(long nowMillis) {
     call.waiters().tick(nowMillis);
   }

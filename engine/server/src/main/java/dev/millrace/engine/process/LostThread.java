@@ -5,10 +5,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs uncaught exceptions. If the Java heap is full or no thread can be created, it also halts the
- * process: a server missing one of its threads would accept clients but never reply, and its
- * supervisor would not restart it. The launcher already makes the JVM exit on a failed heap
- * allocation; this handles the errors thrown by Java code.
+ * Logs uncaught exceptions, and halts the process if the Java heap is full or no thread can be
+ * created. A server that has lost a thread would otherwise accept clients but never reply, and
+ * would not be restarted. The launcher already makes the JVM exit on a failed heap allocation; this
+ * class handles an OutOfMemoryError thrown by Java code.
  *
  * <p>Threads: any.
  */
@@ -21,7 +21,7 @@ final class LostThread implements Thread.UncaughtExceptionHandler {
   private final Runnable exit;
 
   /**
-   * A handler.
+   * Creates the handler.
    *
    * @param exit ends the process, whatever state it is in
    */

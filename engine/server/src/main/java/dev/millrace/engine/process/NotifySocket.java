@@ -69,7 +69,7 @@ record NotifySocket(String name) {
     return result;
   }
 
-  /** Linked lazily, on the first notification. */
+  /** The native system calls. They are linked lazily, on the first notification. */
   private static final class Calls {
     static final SystemCall SOCKET = SystemCall.returningInt("socket");
     static final SystemCall SENDTO = SystemCall.returningLong("sendto");

@@ -29,7 +29,7 @@ public final class OomScore {
   private final ServerSettings settings;
   private final BooleanSupplier isReplica;
 
-  /** The original value; null while it is not overridden. */
+  /** The process's original oom_score_adj; null while it is not overridden. */
   private @Nullable Integer original;
 
   public OomScore(Path file, ServerSettings settings, BooleanSupplier isReplica) {

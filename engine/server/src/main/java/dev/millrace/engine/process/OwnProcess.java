@@ -55,7 +55,8 @@ public final class OwnProcess {
   }
 
   /**
-   * A process that exceeds its cgroup memory limit is OOM-killed with nothing in the server log.
+   * Warns if there is a cgroup memory limit but no maxmemory, because an OOM kill leaves nothing in
+   * the server log.
    */
   private static void warnOfLimit(Config config) {
     long limit = SystemMemory.HERE.groupBytes();
@@ -69,7 +70,7 @@ public final class OwnProcess {
     }
   }
 
-  /** Returns a daemon thread that logs nothing, and neither do the threads that it creates. */
+  /** Creates a daemon thread whose log output is suppressed, as is that of its child threads. */
   public static Thread silentThread(String name, Runnable task) {
     return Thread.ofPlatform().daemon().group(SilentThreads.GROUP).name(name).unstarted(task);
   }
@@ -78,7 +79,7 @@ public final class OwnProcess {
     return supervision;
   }
 
-  /** From now on each line of the server log shows the role. */
+  /** Adds the replication role to each later line of the server log. */
   public void showRole(BooleanSupplier isReplica) {
     ServerLogSettings.role(config.mode(), isReplica);
   }
@@ -99,12 +100,12 @@ public final class OwnProcess {
     }
   }
 
-  /** The server is about to stop. */
+  /** Notifies the service manager that the server is about to stop. */
   public void stopping() {
     supervision.ending();
   }
 
-  /** The server has stopped. */
+  /** Deletes the PID file and logs the exit, after the server has stopped. */
   public void stopped() throws IOException {
     if (ready) {
       PidFile.delete(config);

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file that {@code pidfile} names, which exists while the server serves. As in Redis, a file
- * that cannot be written does not stop the server. The file of a running process is left alone
- * until that process has ended: an init script would otherwise stop the wrong server.
+ * Writes the {@code pidfile} at startup and deletes it at shutdown. As in Redis, a failure to write
+ * it does not stop the server. Another process's PID file is not replaced until that process exits,
+ * because an init script would then stop the wrong server.
  */
 final class PidFile {
   private static final Logger LOG = LoggerFactory.getLogger(PidFile.class);

@@ -26,7 +26,10 @@ final class RepeatedWarnings extends TurboFilter {
   /** Ratis's repetition counter, which would make every repeat look like a new warning. */
   private static final Pattern REPETITIONS = Pattern.compile(" \\(Repeated [^)]*\\)");
 
-  /** Two faults that a voter logs once itself, and the line that Ratis adds to every failure. */
+  /**
+   * Matches Ratis warnings that are never logged. The voter already reports DNS and permission
+   * errors itself, and "Follower failed" accompanies every other failure.
+   */
   private static final Pattern REDUNDANT =
       Pattern.compile("Unable to resolve host|PERMISSION_DENIED|Follower failed");
 

@@ -34,12 +34,12 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
       new CachingDateFormatter("yyyy-MM-dd'T'HH:mm:ss.SSSxxx");
   private final long process = ProcessHandle.current().pid();
 
-  /** Sets the source of the role's letter, which any thread may call. */
+  /** Sets the supplier of the role letter, such as M or S. Any thread may call the supplier. */
   static void role(Supplier<String> letter) {
     role = letter;
   }
 
-  /** {@code log-format} and {@code log-timestamp-format}. */
+  /** Applies {@code log-format} and {@code log-timestamp-format}. */
   static void format(LogFormat ofLine, LogTimestampFormat ofTimestamp) {
     format = ofLine;
     timestampFormat = ofTimestamp;
@@ -65,7 +65,7 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
     };
   }
 
-  /** Always one line: a stack trace is part of the message. */
+  /** Formats a logfmt or JSON entry as one line. Any stack trace is escaped into the message. */
   private String structured(String pattern, String time, Severity severity, String text) {
     String roleName =
         switch (role.get()) {

@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Applies {@code logfile} and {@code loglevel}, unless an embedding application or a custom Logback
- * configuration controls logging. Loads no Logback class before checking that, because an embedding
+ * configuration controls logging. In those cases no Logback class is loaded, because an embedding
  * application may not have Logback.
  *
  * <p>Threads: the thread that starts the server, then the executor.

@@ -8,16 +8,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Marker;
 
 /**
- * Keeps out of the server log what the threads of the warm-up's server log.
+ * Suppresses log output from the threads of the temporary server that warms up the JIT compiler.
  *
  * <p>Threads: any.
  */
 final class SilentThreads extends TurboFilter {
-  /** A thread belongs to the group of the thread that created it. */
+  /** The group of silenced threads. Child threads inherit the group. */
   static final ThreadGroup GROUP = new ThreadGroup("silent");
 
   @Override
-  @SuppressWarnings("ReferenceEquality") // a group has no value
+  @SuppressWarnings("ReferenceEquality") // thread groups are compared by identity
   public FilterReply decide(
       @Nullable Marker marker,
       Logger logger,

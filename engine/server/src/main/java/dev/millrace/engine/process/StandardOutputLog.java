@@ -16,11 +16,11 @@ import org.slf4j.LoggerFactory;
 /**
  * The default Logback configuration of a standalone Millrace process, unless {@code
  * -Dlogback.configurationFile} is set. It logs to standard output, as Redis does without {@code
- * logfile}, and limits libraries to warnings. It is code because parsing XML would add 100 ms to
- * each startup.
+ * logfile}, and limits libraries to warnings. It is written in Java because parsing XML would add
+ * 100 ms to each startup.
  *
- * <p>Logback discovers it in any application with this module on the class path; there it defers to
- * the next configurator.
+ * <p>Logback also discovers this class in applications that embed Millrace. In such an application
+ * the class defers to the next configurator.
  */
 public final class StandardOutputLog extends ContextAwareBase implements Configurator {
   @Override
@@ -45,7 +45,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     context.getLogger("dev.millrace").setLevel(quiet ? Level.ERROR : Level.INFO);
     // Netty would warn about every client that disconnects before our close_notify.
     context.getLogger("io.netty.handler.ssl").setLevel(Level.ERROR);
-    // The S3 client logs to standard output otherwise, and can quote lines of a credentials file.
+    // Silence the S3 client, which could print lines of a credentials file to standard output.
     context.getLogger("software.amazon").setLevel(Level.OFF);
     context.getLogger("org.apache.hc").setLevel(Level.OFF);
     RepeatedWarnings raft = new RepeatedWarnings("org.apache.ratis", System::nanoTime);

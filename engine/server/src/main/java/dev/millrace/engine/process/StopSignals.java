@@ -43,7 +43,8 @@ public final class StopSignals {
    * Creates the handlers.
    *
    * @param executor runs a task on the executor thread, even during a slow script
-   * @param ending marks our directory locks as worth waiting for by the next server; does file I/O
+   * @param ending records in the directory locks whether this server is stopping, so that a new
+   *     server waits for the locks; does file I/O
    */
   public StopSignals(
       Environment environment,
@@ -100,7 +101,7 @@ public final class StopSignals {
     end(modes, () -> shutdownRequested.set(false));
   }
 
-  /** Waits only briefly for the server log, which may be on a disk that hangs. */
+  /** Logs a message with a short timeout, because the server log may be on a hung disk. */
   private void announce(String message) {
     Thread logging = environment.newThread("signal-log", () -> LOG.warn("{}", message));
     logging.start();

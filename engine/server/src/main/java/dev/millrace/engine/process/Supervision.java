@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports status to the service manager ({@code supervised}). systemd is notified by datagrams, and
- * its timeout is extended throughout startup and shutdown, which can be slow with a large dataset.
- * upstart waits for the process to send itself SIGSTOP.
+ * Reports status to the service manager ({@code supervised}). systemd is notified by datagrams. Its
+ * timeout is extended throughout startup and shutdown, because both can be slow with a large
+ * dataset. upstart waits for the process to send itself SIGSTOP.
  *
  * <p>Any thread; a dedicated thread sends the notifications.
  */
@@ -179,7 +179,7 @@ public final class Supervision {
         socket.send(lines);
       }
     } catch (IOException e) {
-      busy = false; // Stop periodic extensions, but still try the next status.
+      busy = false; // Stop extending the timeout; later statuses are still sent.
       LOG.warn("systemd supervision error: {}", e.getMessage());
     }
   }

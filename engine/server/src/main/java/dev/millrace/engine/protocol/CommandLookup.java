@@ -15,7 +15,7 @@ public interface CommandLookup {
    */
   @Nullable KnownCommand find(long nameAddress, int nameLength);
 
-  /** How the keyspace hashes keys that these commands work on. */
+  /** Returns the keyspace's hash function, so that I/O threads can hash keys while decoding. */
   default KeyHashing hashing() {
     return KeyHashing.PLAIN;
   }

@@ -11,7 +11,7 @@ public enum DoubleFormat {
   /** {@code 0.1}, as in Redis 7.2 and later. */
   SHORTEST;
 
-  /** The longest text of either form. */
+  /** The maximum text length of a double in either format. */
   public static final int MAX_LENGTH = Math.max(RealText.MAX_LENGTH, ShortRealText.MAX_LENGTH);
 
   /** Writes the text and returns its length. */

@@ -6,7 +6,7 @@ import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.ShortRealText;
 import java.nio.charset.StandardCharsets;
 
-/** Doubles as text, as C prints them. */
+/** Formats doubles as C does. */
 public final class DoubleText {
   private DoubleText() {}
 

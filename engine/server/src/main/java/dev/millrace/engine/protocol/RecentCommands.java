@@ -5,11 +5,11 @@ import dev.millrace.engine.memory.Memory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of recent command lookups, keyed by the exact bytes of the name, because clients use few
- * commands and spell them consistently. Names longer than eight bytes bypass the cache.
+ * A cache of recent command lookups, keyed by the exact bytes of the name. It works because clients
+ * use few commands and spell them consistently. Names longer than eight bytes bypass the cache.
  *
- * <p>A name is packed into a long with two possibly overlapping loads, so nothing past its end is
- * read. That value and the length identify the name.
+ * <p>The cache key is the name's length plus its bytes packed into a long. Packing uses two
+ * possibly overlapping loads, so nothing past the name's end is read.
  *
  * <p>Owned by: one thread.
  */

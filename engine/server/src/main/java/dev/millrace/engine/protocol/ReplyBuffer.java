@@ -30,9 +30,9 @@ public abstract sealed class ReplyBuffer {
   }
 
   /**
-   * Wraps bytes that belong to the caller, from the position to the limit of a direct buffer.
+   * Wraps the remaining bytes of a direct buffer, which the caller still owns.
    *
-   * @param released runs once, when they were sent or dropped
+   * @param released runs once, after the bytes are sent or dropped
    */
   public static ReplyBuffer of(ByteBuffer bytes, Runnable released) {
     return new Foreign(MemorySegment.ofBuffer(bytes).address(), bytes.remaining(), released);
@@ -75,7 +75,10 @@ public abstract sealed class ReplyBuffer {
     next = following;
   }
 
-  /** Sets the chain's destination and the actions that follow it. Call on the head of the chain. */
+  /**
+   * Sets the destination of this buffer chain, and what to do after sending it. Call on the head of
+   * the chain.
+   */
   public void addressTo(
       ReplySink target, @Nullable RequestBuffer completesBatch, boolean closeAfterwards) {
     for (ReplyBuffer b = this; b != null; b = b.next) {
@@ -90,12 +93,12 @@ public abstract sealed class ReplyBuffer {
     return Objects.requireNonNull(sink, "a reply without an address");
   }
 
-  /** The batch that this message returns to its connection, if any. */
+  /** The finished request batch that is handed back to the connection with this reply, if any. */
   public @Nullable RequestBuffer completes() {
     return completes;
   }
 
-  /** Whether the connection closes after this message. */
+  /** Whether the connection closes after this reply is sent. */
   public boolean closeAfter() {
     return closeAfter;
   }
@@ -118,7 +121,10 @@ public abstract sealed class ReplyBuffer {
     return bytes;
   }
 
-  /** Appends another buffer's bytes and releases it, if they fit. Existing bytes do not move. */
+  /**
+   * Appends the bytes of {@code other} if they fit, and then releases {@code other}. Existing bytes
+   * do not move.
+   */
   public boolean absorb(ReplyBuffer other) {
     if (!(this instanceof Pooled && other instanceof Pooled)
         || length + other.length > capacity()) {
@@ -206,7 +212,7 @@ public abstract sealed class ReplyBuffer {
     }
   }
 
-  /** Bytes of another owner, such as a block of the replication stream. */
+  /** A view of memory that is owned elsewhere, such as a block of the replication backlog. */
   private static final class Foreign extends ReplyBuffer {
     private final Runnable released;
 

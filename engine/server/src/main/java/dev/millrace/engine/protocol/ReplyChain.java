@@ -47,27 +47,28 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     this.sink = sink;
   }
 
-  /** Sets the output limit between two flushes (L7); unlimited by default. */
+  /** Sets the output limit between two flushes (law L7); unlimited by default. */
   public void bound(Bound value) {
     bound = value;
   }
 
   /**
-   * Whether the limit was exceeded. All pending and future output is then discarded, so the client
-   * gets no more replies. Commands with unbounded output check this to stop early.
+   * Whether the output limit was exceeded. All pending and future output is then discarded, so the
+   * client gets no more replies. Commands with unbounded output check this to stop early.
    */
   public boolean isOverflowed() {
     return overflowed;
   }
 
-  /** Bytes written and not flushed. Also a mark for {@link #truncate}. */
+  /** The number of bytes written but not flushed. Can be passed to {@link #truncate} later. */
   public long bytesPending() {
     return tail == null ? 0 : sealedBytes + (at - tail.address());
   }
 
   /**
-   * Discards everything after a mark taken at a command boundary, including open collections. Used
-   * for {@code CLIENT REPLY OFF} and for commands that must not reply or fail midway.
+   * Discards all output after {@code mark}, including unfinished collections. The mark is a value
+   * of {@link #bytesPending} taken between commands. Used for {@code CLIENT REPLY OFF}, other
+   * suppressed replies, and commands that fail midway.
    */
   public void truncate(long mark) {
     assert overflowed || mark <= bytesPending();
@@ -185,11 +186,12 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Appends a lent value without copying. Takes ownership unless allocating the next buffer fails.
+   * Appends a value from the dataset without copying. Takes ownership of the {@link Loan}, unless a
+   * buffer allocation fails.
    */
   final void append(Loan value, int length) {
     ReplyBuffer before = Objects.requireNonNull(tail);
-    // A lent buffer must never be the tail, because the tail is written to.
+    // Add a writable tail buffer, because the zero-copy buffer is read-only.
     next(1);
     if (overflowed) {
       value.giveBack();
@@ -219,15 +221,18 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     at += HEADER_BYTES;
   }
 
-  /** The address of the innermost gap; invalid once the chain {@link #isOverflowed}. */
+  /**
+   * The address of the header space reserved by the innermost {@link #openGap}. Invalid once the
+   * chain {@link #isOverflowed}.
+   */
   final long gap() {
     return Objects.requireNonNull(openBuffer[openCount - 1]).address()
         + openPosition[openCount - 1];
   }
 
   /**
-   * Closes the innermost gap by moving the rest of its buffer down to {@code headerEnd}. Later
-   * buffers are unchanged.
+   * Removes the unused header space of the innermost {@link #openGap}, by moving the rest of that
+   * buffer down to {@code headerEnd}. Later buffers are unchanged.
    */
   final void closeGap(long headerEnd) {
     long content = gap() + HEADER_BYTES;
@@ -254,8 +259,8 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * A size hint. An empty chain gets a buffer that fits all {@code bytes}, because a contiguous
-   * reply can share one system call with other clients' replies.
+   * Hints at the size of the next reply, so that an empty chain can start with a buffer that fits
+   * it. A contiguous reply can share one system call with other clients' replies.
    */
   final void expect(long bytes) {
     if (tail == null) {
@@ -271,8 +276,8 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Returns the current buffer's free space, first adding a buffer for {@code wanted} if it is
-   * full.
+   * Returns the free space in the last buffer. If that buffer is full, first adds one sized for
+   * {@code wanted} bytes.
    */
   final long spaceFor(long wanted) {
     if (at == limit) {

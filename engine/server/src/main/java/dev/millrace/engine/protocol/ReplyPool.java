@@ -75,7 +75,7 @@ public final class ReplyPool implements AutoCloseable {
     if (closed || !shelf.returned.offer(buffer)) {
       unmap(buffer);
     } else if (closed) {
-      close(); // closed between the two checks, so this buffer may have been missed
+      close(); // a concurrent close() may have missed this buffer
     }
   }
 

@@ -10,12 +10,11 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Writes the replies of one client, RESP2 or RESP3, into pooled buffers. It holds buffers only from
- * the first byte to {@link #flush}; several commands of a batch may be answered in between, and a
- * push may be written at any command boundary.
+ * Writes one client's RESP2 or RESP3 replies into pooled buffers. Buffers are held only until the
+ * next {@link #flush}. One flush may carry the replies of several commands, and a push message may
+ * be written between any two commands.
  *
- * <p>Strings are byte strings: each char is one byte (ISO-8859-1), as {@link Request#text} gives
- * them.
+ * <p>Strings are byte strings: each char is one byte (ISO-8859-1), as in {@link Request#text}.
  *
  * <p>Owned by: executor thread.
  */
@@ -71,26 +70,26 @@ public final class ReplyWriter extends ReplyChain {
     }
   }
 
-  /** {@code +OK}. */
+  /** Writes {@code +OK}. */
   public void ok() {
     room(Long.BYTES);
     Memory.putLong(at, OK);
     at += OK_BYTES;
   }
 
-  /** A status line. */
+  /** Writes a simple string (status reply). */
   public void simple(String text) {
     line((byte) '+', text);
   }
 
-  /** An error line; the text begins with its code: {@code "ERR syntax error"}. */
+  /** Writes an error. The text must begin with its code: {@code "ERR syntax error"}. */
   public void error(String codeAndText) {
     errors++;
     lastError = codeAndText;
     line((byte) '-', codeAndText);
   }
 
-  /** The last error line written, without its first byte; empty when there was none. */
+  /** The last error written, without the leading minus sign; empty if there was none. */
   public String lastError() {
     return lastError;
   }
@@ -104,7 +103,7 @@ public final class ReplyWriter extends ReplyChain {
     header((byte) ':', value);
   }
 
-  /** A bulk string from memory. */
+  /** Writes a bulk string copied from off-heap memory. */
   public void bulk(long address, long length) {
     expect(length + BULK_FRAME_BYTES);
     header((byte) '$', length);
@@ -112,7 +111,10 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** A bulk string sent without copying. The loan is returned once it is sent or dropped. */
+  /**
+   * Writes a bulk string without copying the value. The {@link Loan} is returned once the reply is
+   * sent or dropped.
+   */
   public void bulk(Loan value, int length) {
     try {
       header((byte) '$', length);
@@ -136,7 +138,7 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** The decimal digits of a number as a bulk string. */
+  /** Writes a number's decimal digits as a bulk string. */
   public void bulkInteger(long value) {
     header((byte) '$', Decimal.length(value));
     room(HEADER_BYTES);
@@ -144,7 +146,7 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** A stream entry ID as a bulk string: two unsigned numbers separated by a hyphen. */
+  /** Writes a stream entry ID as a bulk string: two unsigned numbers separated by a hyphen. */
   public void bulkId(long millis, long sequence) {
     header((byte) '$', Decimal.unsignedLength(millis) + 1L + Decimal.unsignedLength(sequence));
     room(2 * HEADER_BYTES);
@@ -154,43 +156,44 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** A null bulk string. */
   public void nullBulk() {
     raw(protocol == 2 ? NULL_BULK : NULL_RESP3);
   }
 
-  /** A null array. */
   public void nullArray() {
     raw(protocol == 2 ? NULL_ARRAY : NULL_RESP3);
   }
 
-  /** Header of an array; the elements follow. */
+  /** Writes an array header. The caller then writes the elements. */
   public void array(long elements) {
     header((byte) '*', elements);
   }
 
-  /** Header of a map; twice as many elements follow. In RESP2 a flat array. */
+  /** Writes a map header (a flat array in RESP2). The caller then writes each key and value. */
   public void map(long entries) {
     header(protocol == 2 ? (byte) '*' : (byte) '%', protocol == 2 ? entries * 2 : entries);
   }
 
-  /** Header of a set. In RESP2 an array. */
+  /** Writes a set header (an array in RESP2). */
   public void set(long elements) {
     header(protocol == 2 ? (byte) '*' : (byte) '~', elements);
   }
 
-  /** Header of a push message. In RESP2 an array. */
+  /** Writes a push message header (an array in RESP2). */
   public void push(long elements) {
     header(protocol == 2 ? (byte) '*' : (byte) '>', elements);
   }
 
-  /** Header of an attribute map, followed by its key-value pairs and then the reply. RESP3 only. */
+  /**
+   * Writes an attribute header. The caller then writes the key-value pairs and the reply. RESP3
+   * only.
+   */
   public void attribute(long entries) {
     assert protocol == 3 : "RESP2 has no attributes";
     header((byte) '|', entries);
   }
 
-  /** A double in the server's {@link DoubleFormat}; in RESP2 a bulk string. */
+  /** Writes a double in the server's {@link DoubleFormat} (a bulk string in RESP2). */
   public void doubleValue(double value) {
     if (protocol == 2) {
       bulkDouble(value);
@@ -202,13 +205,13 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** The text of a double as a bulk string, in either protocol. */
+  /** Writes a double as a bulk string, even in RESP3. */
   public void bulkDouble(double value) {
     room(HEADER_BYTES + DoubleFormat.MAX_LENGTH);
     bulkWritten(doubles.write(value, at + 5));
   }
 
-  /** A double with a fixed number of decimal places, at most 19, as a bulk string. */
+  /** Writes a double as a bulk string with a fixed number of decimal places, at most 19. */
   public void bulkFixed(double value, int decimals) {
     room(HEADER_BYTES + FIXED_BYTES);
     int length = RealText.writeFixed(value, decimals, false, at + 5);
@@ -216,8 +219,8 @@ public final class ReplyWriter extends ReplyChain {
   }
 
   /**
-   * A double with up to {@code decimals} decimal places and no trailing zeros; in RESP2 a bulk
-   * string. With {@link DoubleFormat#SHORTEST}, that format is used instead.
+   * Writes a double with up to {@code decimals} decimal places and no trailing zeros (a bulk string
+   * in RESP2). A server that uses {@link DoubleFormat#SHORTEST} writes that format instead.
    */
   public void shortDouble(double value, int decimals) {
     if (doubles == DoubleFormat.SHORTEST) {
@@ -235,8 +238,8 @@ public final class ReplyWriter extends ReplyChain {
   }
 
   /**
-   * Completes a bulk string whose text was already written at {@code at + 5}, which leaves room for
-   * a two-digit length. Moves the text down if the length has one digit.
+   * Adds the header and CRLF to a bulk string whose text is already at {@code at + 5}. Those five
+   * bytes fit a header with a two-digit length. For a one-digit length the text is moved down.
    */
   private void bulkWritten(int length) {
     long text = writeHeader(at, (byte) '$', length);
@@ -247,7 +250,7 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** A double that was formatted already (INCRBYFLOAT's long double); in RESP2 a bulk string. */
+  /** Writes a preformatted double, such as INCRBYFLOAT's long double (a bulk string in RESP2). */
   public void doubleText(byte[] digits) {
     number(digits);
   }
@@ -263,7 +266,7 @@ public final class ReplyWriter extends ReplyChain {
     }
   }
 
-  /** An integer of any size; in RESP2 a bulk string. */
+  /** Writes an integer of any size (a bulk string in RESP2). */
   public void bigNumber(String digits) {
     if (protocol == 2) {
       bulk(digits);
@@ -272,7 +275,10 @@ public final class ReplyWriter extends ReplyChain {
     }
   }
 
-  /** A verbatim string with a three-letter format such as {@code txt}; in RESP2 a bulk string. */
+  /**
+   * Writes a verbatim string with a three-letter format such as {@code txt} (a bulk string in
+   * RESP2).
+   */
   public void verbatim(String format, byte[] text) {
     assert format.length() == 3;
     if (protocol == 2) {
@@ -363,7 +369,9 @@ public final class ReplyWriter extends ReplyChain {
     return end + 2;
   }
 
-  /** With {@code oneLine}, replaces CR and LF with spaces, as Redis does. */
+  /**
+   * Writes one byte per char. With {@code oneLine}, replaces CR and LF with spaces, as Redis does.
+   */
   private void chars(String text, boolean oneLine) {
     int n = text.length();
     int i = 0;

@@ -56,8 +56,8 @@ public final class Request {
   }
 
   /**
-   * The address of the command's raw bytes; 0 if they cannot be propagated verbatim, because the
-   * command was inline or had other bytes in place of a CRLF (which Redis tolerates).
+   * The address of the command's raw bytes, or 0 if they cannot be propagated verbatim. That is the
+   * case for inline commands, and for commands with a malformed CRLF (which Redis tolerates).
    */
   public long wireAddress() {
     return wireAddress;
@@ -70,7 +70,10 @@ public final class Request {
     return wireLength;
   }
 
-  /** The bytes that the client sent; for an inline command, its arguments, spaces and CRLF. */
+  /**
+   * The size of the command as the client sent it. For an inline command, counts the arguments,
+   * single spaces and CRLF.
+   */
   public long sentBytes() {
     if (wireLength != 0) {
       return wireLength;
@@ -108,9 +111,9 @@ public final class Request {
   }
 
   /**
-   * A copy of argument i. Allocates.
+   * Returns a heap copy of argument i.
    *
-   * @throws MemoryRefusedError if it is so large that copies could exhaust the heap
+   * @throws MemoryRefusedError if the argument is so large that copying it could exhaust the heap
    */
   public byte[] bytes(int i) {
     int length = length(i);

@@ -33,7 +33,7 @@ public class RequestBuffer implements AutoCloseable {
   private static final int INITIAL_ARGUMENTS = 2048;
   private static final int INITIAL_COMMANDS = 64;
 
-  /** The initial region, which {@link #clear} reverts to. */
+  /** The initial memory region. {@link #clear} switches back to it after the buffer has grown. */
   private Region initial;
 
   private ByteBuffer initialView;
@@ -159,7 +159,9 @@ public class RequestBuffer implements AutoCloseable {
     return (capacity > INITIAL_BYTES ? capacity : filled) + 8L * index;
   }
 
-  /** The resident memory of the empty buffer: all pages it has ever touched. */
+  /**
+   * The memory that stays resident after {@link #clear}: every retained page that was ever touched.
+   */
   public final long restingBytes() {
     return Pages.roundUp(Math.min(filledMost, initial.bytes()))
         + Pages.roundUp(8L * Math.min(argumentsMost, argumentCapacity));
@@ -188,7 +190,7 @@ public class RequestBuffer implements AutoCloseable {
 
   private void growEarly() {
     if (expected > capacity && expected <= GROWS_AT_ONCE_BYTES && filled >= INITIAL_BYTES / 4) {
-      // Growth is inevitable, and there is less to copy now.
+      // The incoming command will not fit, so grow now, while there is less to copy.
       ensureRoom(expected - filled);
     }
   }
@@ -225,13 +227,16 @@ public class RequestBuffer implements AutoCloseable {
     filled = bytes;
   }
 
-  /** Whether {@link #add(Request)} can take the command: positions in a buffer are ints. */
+  /**
+   * Whether {@link #add(Request)} can store the command without overflowing the buffer's int
+   * positions.
+   */
   public final boolean hasRoomFor(Request request) {
     long needed = (long) filled + request.wireLength();
     for (int i = 0; request.wireLength() == 0 && i < request.argc(); i++) {
       needed += request.length(i);
     }
-    // Growth doubles a capacity that is below needed, so the result still fits in an int.
+    // Up to DOUBLING_BYTES_MAX, doubling the capacity cannot overflow an int.
     return needed <= capacity || needed <= DOUBLING_BYTES_MAX || fitsByOneStep(request, needed);
   }
 
@@ -259,7 +264,7 @@ public class RequestBuffer implements AutoCloseable {
     endCommand(start, wire, request.command(), request.keyHash());
   }
 
-  /** Appends a server-generated command. It has no wire bytes. */
+  /** Appends a server-generated command. Only its arguments are stored, without RESP framing. */
   public final void add(CommandLookup lookup, byte[]... command) {
     int start = filled;
     for (byte[] argument : command) {
@@ -284,7 +289,10 @@ public class RequestBuffer implements AutoCloseable {
     addArgument(position, bytes.length);
   }
 
-  /** Ends the command whose arguments were appended last. It has no wire bytes. */
+  /**
+   * Completes a server-generated command after its arguments were appended. No RESP framing is
+   * stored.
+   */
   public final void endMade(CommandLookup lookup) {
     endCommand(filled, 0, lookup, lookup.hashing());
   }
@@ -345,7 +353,8 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * Hints that the incoming command extends to {@code end}, so that growth does not overshoot it.
+   * Hints that the incoming command extends to position {@code end}, so that the buffer grows no
+   * more than needed.
    */
   final void expect(long end) {
     expected = (int) Math.min(end, RequestLimits.COMMAND_BYTES_MAX);
@@ -400,8 +409,9 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * Makes room for {@code bytes} more by doubling, capped at the expected end. Memory thus grows
-   * with the bytes received, not with the length that a client declares.
+   * Makes room for {@code bytes} more bytes by doubling the capacity, up to the size hinted by
+   * {@link #expect}. Memory thus grows with the bytes received, not with the length that a client
+   * declares.
    */
   final void ensureRoom(int bytes) {
     if (bytes <= capacity - filled) {

@@ -12,14 +12,14 @@ import dev.millrace.engine.memory.Memory;
  *   *0\r\n, *-1\r\n, an empty line      ignored
  * </pre>
  *
- * It accepts exactly what Redis 7.0 accepts: numbers must be canonical; the byte after a header's
- * CR and the two bytes after an argument may be anything (such a command cannot be propagated
- * verbatim); a NUL hides the rest of its line. The result does not depend on how the input was
- * fragmented.
+ * <p>It accepts exactly what Redis 7.0 accepts. Numbers must be canonical. The byte after a
+ * header's CR and the two bytes after an argument may be anything, but only a command with proper
+ * CRLFs can be propagated verbatim. A NUL byte stops the search for the end of a line. The result
+ * does not depend on how the input was fragmented.
  *
  * <p>Limits: {@link RequestLimits#LINE_BYTES} per line, {@code proto-max-bulk-len} per argument,
- * and {@code client-query-buffer-limit} per command (unlike in Redis, complete arguments count
- * toward it).
+ * and {@code client-query-buffer-limit} per command. Unlike in Redis, fully received arguments
+ * count toward the per-command limit.
  *
  * <p>Owned by: one thread, together with the buffer it fills.
  */
@@ -37,11 +37,12 @@ public final class RequestDecoder {
   /** Set while the client must authenticate before anything else. */
   private boolean restricted;
 
-  /** A master sends arguments of any length. */
+  /** Disables the argument length limit, because a master may send arguments of any length. */
   private boolean unlimitedBulk;
 
   /**
-   * Set for AOF data. It must not be modified, so inline commands (unquoted in place) are rejected.
+   * Set when decoding the AOF, which is read-only. Inline commands are then rejected, because
+   * unquoting them modifies the input.
    */
   private boolean readsLog;
 
@@ -334,7 +335,8 @@ public final class RequestDecoder {
   }
 
   /**
-   * The position of the header line's CR, once the following byte has also arrived; otherwise -1.
+   * Returns the position of the header line's CR, or -1 until both the CR and the next byte have
+   * arrived.
    */
   private int headerEnd(RequestBuffer in, ProtocolError tooLong) {
     int cr = find(in, (byte) '\r', tooLong);

@@ -1,12 +1,12 @@
 package dev.millrace.engine.protocol;
 
 /**
- * How much a client may send. One object for all connections, changed by CONFIG SET.
+ * The size limits on client requests. All connections share one instance, which CONFIG SET updates.
  *
- * <p>Any thread reads and writes; a change is seen by each connection's next decoding.
+ * <p>Any thread may read and write. A connection sees a change the next time it decodes.
  */
 public final class RequestLimits {
-  /** Longest line: an inline command, a count or a length. */
+  /** The maximum length of an inline command or a RESP header line. */
   public static final int LINE_BYTES = 64 * 1024;
 
   /** The maximum argument count for an unauthenticated client. */

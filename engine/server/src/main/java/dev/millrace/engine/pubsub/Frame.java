@@ -6,8 +6,8 @@ import dev.millrace.engine.memory.Region;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A message in RESP, written once and then copied to every client that gets it. RESP2 and RESP3
- * differ in the first byte only, so {@link #protocol} turns one into the other.
+ * A push message that is RESP-encoded once and then copied to every recipient. Its RESP2 and RESP3
+ * forms differ only in the first byte, which {@link #protocol} sets.
  *
  * <p>Owned by: executor thread.
  */
@@ -49,7 +49,7 @@ public final class Frame implements AutoCloseable {
     return used;
   }
 
-  /** An array of elements inside the message. */
+  /** Appends the header of a nested array. */
   public Frame array(int elements) {
     header((byte) '*', elements);
     return this;
@@ -61,7 +61,7 @@ public final class Frame implements AutoCloseable {
     return lineEnd();
   }
 
-  /** A bulk string of a text, one byte per char. */
+  /** Appends a bulk string, one byte per char. */
   public Frame bulk(String text) {
     header((byte) '$', text.length());
     raw(text);

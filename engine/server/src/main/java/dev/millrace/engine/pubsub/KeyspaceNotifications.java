@@ -65,7 +65,8 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
       message.beginPart().digits(keyLength).raw(":").raw(keyAddress, keyLength).raw("|");
       publishWith(fields);
     }
-    // A line break separates key and field, so Redis sends nothing for a key that has one.
+    // The channel name separates key and field by a newline, so Redis skips keys that contain a
+    // newline.
     if ((flags & KeyspaceEvents.SUBKEYSPACE_ITEM) != 0 && !hasLineBreak(keyAddress, keyLength)) {
       message.beginPart().raw(event);
       for (int i = 0; i < fields.count(); i++) {

@@ -13,18 +13,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers push messages and closes clients that do not read. A client's pending output, both
- * messages and replies, is bounded by {@code client-output-buffer-limit} (L7).
+ * Delivers push messages and closes clients that do not read. A client's pending messages and
+ * replies are bounded by {@code client-output-buffer-limit} (law L7).
  *
- * <p>By default the {@code normal} class has no limit, and Redis lets its output grow. Here such a
- * client is paused at {@link #UNREAD_BYTES_MAX}. It is closed if messages (MONITOR, invalidations),
- * which cannot be paused, reach {@link #NORMAL_BYTES_MAX}, or if a single reply reaches {@link
- * #REPLY_BYTES_MAX}.
+ * <p>By default the {@code normal} client class has no limit, and Redis lets its output grow.
+ * Millrace instead pauses such a client's commands at {@link #UNREAD_BYTES_MAX}. Push messages
+ * (MONITOR, invalidations) cannot be paused, so the client is closed if they reach {@link
+ * #NORMAL_BYTES_MAX}. The client is also closed if a single reply reaches {@link #REPLY_BYTES_MAX}.
  *
  * <p>Owned by: executor thread.
  */
 public final class Outbox implements OutputBound {
-  /** The output limit for messages to a client whose class has no configured limit. */
+  /**
+   * The limit on pending push messages when {@code client-output-buffer-limit} sets no hard limit.
+   */
   public static final long NORMAL_BYTES_MAX = 64L << 20;
 
   /**
@@ -32,7 +34,10 @@ public final class Outbox implements OutputBound {
    */
   public static final long UNREAD_BYTES_MAX = 64L << 20;
 
-  /** Bound for one reply where no limit is set: a quarter of the machine's memory. */
+  /**
+   * The maximum size of one reply when no limit is configured: a quarter of the machine's memory,
+   * but at least 1 GiB.
+   */
   public static final long REPLY_BYTES_MAX = Math.max(1L << 30, MachineMemory.totalBytes() / 4);
 
   /** The output limit for an unauthenticated client: a few buffers of error replies. */
@@ -98,18 +103,25 @@ public final class Outbox implements OutputBound {
 
   /** Sends RESP-encoded bytes given in two parts. */
   public void send(Client client, long head, long headBytes, long tail, long tailBytes) {
-    // Defer while replies are suppressed, or the message would be truncated with the current reply.
+    // Defer the message while replies are suppressed, or it would be discarded with the current
+    // reply.
     write(client, head, headBytes, tail, tailBytes, client.dropsReplies());
   }
 
-  /** Defers published messages to the currently running client until {@link #unitEnded}. */
+  /**
+   * Enables deferral: a message for the client whose command is running then waits until {@link
+   * #unitEnded}.
+   */
   void deferMessagesTo(Supplier<@Nullable Client> runningClient) {
     running = runningClient;
   }
 
-  /** Sends a published message, which must not land inside the reply of the client's command. */
+  /**
+   * Sends a published message. May defer the message, so that it does not land inside the client's
+   * current reply.
+   */
   void sendMessage(Client client, long head, long headBytes, long tail, long tailBytes) {
-    // A deferred message waits on the Java heap.
+    // Deferred messages are stored on the Java heap, so defer only if the heap has room.
     boolean deferred =
         client == running.get() && HeapShare.holds(client.waitingBytes() + headBytes + tailBytes);
     write(client, head, headBytes, tail, tailBytes, deferred || client.dropsReplies());
@@ -125,7 +137,7 @@ public final class Outbox implements OutputBound {
   private void write(
       Client client, long head, long headBytes, long tail, long tailBytes, boolean deferred) {
     if (client.isClosing() || client.isReplica()) {
-      // A replica must receive only the replication stream (L1).
+      // A replica must receive only the replication stream (law L1).
       return;
     }
     if (deferred) {

@@ -195,7 +195,10 @@ public final class PubSub implements AutoCloseable {
     outbox.send(client, head.address(), head.bytes());
   }
 
-  /** Channels and patterns are counted together, and shard channels separately. */
+  /**
+   * Returns the count for a confirmation. Channels and patterns are counted together, and shard
+   * channels separately.
+   */
   private static int subscriptionCount(Client client, Kind kind) {
     Subscriptions all = client.subscriptions();
     if (all == null) {
@@ -262,7 +265,8 @@ public final class PubSub implements AutoCloseable {
   }
 
   /**
-   * Visits the topics of a kind that match a pattern. The visitor must not modify subscriptions.
+   * Visits the channels of the given kind whose names match a glob pattern. The visitor must not
+   * modify subscriptions.
    */
   void visit(Kind kind, long pattern, int patternBytes, Consumer<Topic> visitor) {
     boolean everything = GlobPattern.isEverything(pattern, patternBytes);

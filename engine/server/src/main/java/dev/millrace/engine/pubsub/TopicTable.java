@@ -7,8 +7,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics of one kind, by name. Uses linear hashing (Litwin, 1980): the table grows and shrinks
- * one bucket at a time, so that no subscription triggers a full rehash (L6).
+ * A hash table of Pub/Sub channels or patterns, keyed by name. Uses linear hashing (Litwin, 1980):
+ * the table grows and shrinks one bucket at a time, so that no subscription triggers a full rehash
+ * (law L6).
  *
  * <p>Owned by: executor thread.
  */
@@ -87,7 +88,7 @@ final class TopicTable {
     }
   }
 
-  /** Frees every name. */
+  /** Removes all topics and frees their off-heap names. */
   void clear() {
     forEach(topic -> memory.free(topic.name));
     pages = new @Nullable Topic[][] {new @Nullable Topic[PAGE]};

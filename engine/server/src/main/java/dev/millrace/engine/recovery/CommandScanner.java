@@ -20,7 +20,10 @@ public final class CommandScanner {
     NO_COMMAND
   }
 
-  /** Receives each argument's start position, relative to the piece in which its header ends. */
+  /**
+   * Receives each argument's start position. The position is relative to the input of the current
+   * {@link #scan} call.
+   */
   public interface Arguments {
     void found(int index, long position, int length);
   }
@@ -77,7 +80,10 @@ public final class CommandScanner {
     return Found.CUT_SHORT;
   }
 
-  /** Where the last scan stopped: after a {@link Found#COMMAND}, at its end. */
+  /**
+   * The position where the last scan stopped. After {@link Found#COMMAND}, that is the end of the
+   * command.
+   */
   public long position() {
     return position;
   }

@@ -22,12 +22,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether a command is {@link Unsupported} without applying it: for a transaction before
- * its EXEC, and for a stream that is stored now and applied later.
+ * Dry-runs a command to find out whether it is {@link Unsupported}. Used to check a transaction
+ * before its EXEC, and a replication stream that is stored now but applied later.
  *
- * <p>Only a command's handler knows its options, so a command that has options is run on an empty
- * dataset. That misses an option which is parsed only when the key exists; such a command is found
- * when it is applied.
+ * <p>Only a command's handler knows the valid options, so a command with options is run on an empty
+ * scratch dataset. Options that are parsed only when the key exists escape this check. They are
+ * detected when the command is really applied.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -45,7 +45,7 @@ public final class CommandTrial implements AutoCloseable {
   private @Nullable PastDataset empty;
   private Supplier<JsonDialect> jsonDialect = () -> JsonDialect.MILLRACE;
 
-  /** Allocates its dataset lazily, when the first command has to be run. */
+  /** Creates the checker. The scratch dataset is allocated on first use. */
   public CommandTrial(Environment environment, Config config, PluginCommands plugins) {
     this.environment = environment;
     this.config = config;
@@ -110,7 +110,8 @@ public final class CommandTrial implements AutoCloseable {
       Objects.requireNonNull(command.handler()).run(dataset.call);
       return null;
     } catch (CommandError e) {
-      // Ignore configuration errors: a tool does not know its server's database count.
+      // Ignore configuration errors: an offline tool does not know how many databases the server
+      // has.
       boolean ofConfiguration = e.kind() == CommandError.Kind.CONFIGURATION;
       return ofConfiguration ? null : Unsupported.byError(command, e);
     } finally {
@@ -120,7 +121,7 @@ public final class CommandTrial implements AutoCloseable {
     }
   }
 
-  /** Without input from other keys, a command creates at most its first key. */
+  /** Empties the scratch dataset. On an empty dataset, a command can create only its first key. */
   private static void clear(Dataset dataset, int key) {
     Call call = dataset.call;
     Database database = call.database();

@@ -46,14 +46,16 @@ public final class DatasetLoader {
   /** Supplies the input of a replay. */
   @FunctionalInterface
   interface Replayed {
-    /** Loads the base, if there is one, and passes the commands after it. */
+    /**
+     * Loads the base snapshot, if any, and then passes the following commands to {@code replay}.
+     */
     void giveTo(LogReplay replay) throws IOException;
   }
 
   /**
-   * An RDB that was loaded.
+   * The result of loading an RDB.
    *
-   * @param bytes its length; the file may continue after it
+   * @param bytes the RDB's length; more data may follow in the same file
    */
   record LoadedRdb(KeyspaceLoader loader, long bytes) {}
 
@@ -68,9 +70,9 @@ public final class DatasetLoader {
   }
 
   /**
-   * Loads the newest base of {@code log} and replays the stream up to {@code to}. The server's own
-   * AOF must always load, so a command with unsupported arguments, which earlier releases stored
-   * from their master, is skipped with a warning.
+   * Loads the newest base snapshot of {@code log} and replays the AOF up to offset {@code to}. A
+   * command with unsupported arguments is skipped with a warning, because the server's own AOF must
+   * always load. Earlier releases stored such commands when their master sent them.
    *
    * @return the database selected at {@code to}
    */
@@ -102,7 +104,8 @@ public final class DatasetLoader {
           if (from != null) {
             KeyspaceLoader base = loadBase(from.path(), progress).loader();
             keys = base.keysLoaded();
-            // Our own stream has a SELECT after each base; one that comes from a master may not.
+            // Restore the selected database. A stream received from a master may have no SELECT
+            // after the base snapshot.
             dataset.internal.select(RdbAux.selectedDatabase(base.aux()));
           }
           replay.tells(bytes -> progress.read(baseBytes + bytes));
@@ -228,7 +231,7 @@ public final class DatasetLoader {
       throw new IOException(file + ": " + e.getMessage(), e);
     }
     boolean kept = expiredBefore == KeyspaceLoader.KEEP_EXPIRED;
-    // Expired keys are kept until a DEL is sent for them, but clients do not see them.
+    // Do not count expired keys. They stay until a DEL is propagated, but clients cannot see them.
     long visible = loader.keysLoaded() - (kept ? loader.keysExpired() : 0);
     dataset.loaded(visible, loader.keysExpired());
     return new LoadedRdb(loader, bytes);

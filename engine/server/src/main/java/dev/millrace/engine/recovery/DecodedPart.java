@@ -3,15 +3,15 @@ package dev.millrace.engine.recovery;
 import dev.millrace.engine.protocol.RequestBuffer;
 
 /**
- * A batch of commands decoded in place from a range of the stream.
+ * A batch of commands decoded in place from a range of the AOF.
  *
  * <p>Owned by: one thread at a time; the hand-over provides safe publication.
  */
 final class DecodedPart implements AutoCloseable {
-  /** The command index, which points into the stream's bytes. */
+  /** The decoded commands, which point into the AOF's bytes. */
   final RequestBuffer commands = new RequestBuffer();
 
-  /** The start of the first command, relative to the stream range. */
+  /** The position of the first command, relative to the start of the AOF range being decoded. */
   long from;
 
   /** The end of the last command. */

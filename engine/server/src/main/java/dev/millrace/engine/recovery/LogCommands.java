@@ -13,8 +13,8 @@ import dev.millrace.engine.core.Scripting;
 import java.util.List;
 
 /**
- * The command table for replaying a stream into a private dataset: the write commands, plus no-op
- * handlers for the other commands that a stream can contain.
+ * Builds the command table for replaying an AOF into a scratch dataset. Write commands get their
+ * real handlers, and replicated commands such as PING get no-op handlers.
  */
 final class LogCommands {
   /** Commands that matter only to live replicas and subscribers. */

@@ -30,12 +30,15 @@ import org.slf4j.LoggerFactory;
  * Replays the AOF into the keyspace, command by command, as a replica would. Another thread decodes
  * ahead.
  *
- * <p>Owned by: executor thread, before its first round.
+ * <p>Owned by: executor thread, before its main loop starts.
  */
 public final class LogReplay implements ReplayTarget, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogReplay.class);
 
-  /** The number of parts decoded ahead: enough to absorb pauses in either thread. */
+  /**
+   * The number of command batches decoded ahead. Enough to absorb pauses in the decoding or the
+   * applying thread.
+   */
   private static final int PARTS = 8;
 
   private static final long REPORT_EVERY_BYTES = 256L << 20;
@@ -45,9 +48,15 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   enum Source {
     /** This server's own AOF. It must load, so failed writes are skipped with a warning. */
     OWN,
-    /** Another server's AOF. A failed write aborts the load, unless data may have been skipped. */
+    /**
+     * Another server's AOF. A failed write aborts the load, unless {@code skip-unsupported-types}
+     * is on.
+     */
     IMPORTED,
-    /** An earlier state, perhaps of only some keys, so errors about the data are expected. */
+    /**
+     * An AOF replayed to rebuild a past state. Only some keys may be loaded, so failed writes are
+     * expected.
+     */
     PAST
   }
 
@@ -74,7 +83,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   /**
    * Creates a replay.
    *
-   * @param dispatcher must discard its effects, because they are already in the AOF
+   * @param dispatcher must not propagate writes, because they are already in the AOF
    * @param client the internal client, whose replies are dropped
    * @param afterEach called after each command
    */
@@ -98,7 +107,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     }
   }
 
-  /** Sets a listener that receives the total AOF bytes read after each part. */
+  /** Sets a listener that receives the total AOF bytes read, after each batch of commands. */
   public void tells(LongConsumer listener) {
     readListener = listener;
   }
@@ -112,7 +121,10 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     return skipped;
   }
 
-  /** The last segment that a stock server would apply to the wrong database, if there was one. */
+  /**
+   * The offset of the last segment that lacks a needed SELECT, or {@link Manifest#NOT_MISREAD}.
+   * Stock Redis would replay that segment into the wrong database.
+   */
   long misread() {
     return misread;
   }
@@ -128,8 +140,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   }
 
   /**
-   * An offset outside any transaction, shortly before the point where the last {@link #replay}
-   * ended or failed.
+   * Returns a command boundary outside any transaction. It is at or shortly before the offset where
+   * the last {@link #replay} ended or failed.
    */
   long betweenUnits() {
     return betweenUnits;
@@ -233,7 +245,9 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     }
   }
 
-  /** Another server's AOF has no replication offsets. */
+  /**
+   * Formats the offset for a message. Empty for an imported AOF, which has no replication offsets.
+   */
   private String after(long offset) {
     return source == Source.IMPORTED ? "" : " after offset " + offset;
   }

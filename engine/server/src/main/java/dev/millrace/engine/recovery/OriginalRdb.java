@@ -10,13 +10,19 @@ import java.nio.file.StandardOpenOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps an RDB file from which data was skipped, because the next save replaces it. */
+/**
+ * Keeps a copy of an RDB file when loading skipped some of its data. The next save would otherwise
+ * destroy that data.
+ */
 final class OriginalRdb {
   private static final Logger LOG = LoggerFactory.getLogger(OriginalRdb.class);
 
   private OriginalRdb() {}
 
-  /** The name has the file's modification time, so that loading it again adds no second copy. */
+  /**
+   * Keeps a copy named after the file's modification time, so that reloading the same file adds no
+   * second copy.
+   */
   static void keep(Path file) throws IOException {
     long modified = Files.getLastModifiedTime(file).toMillis();
     Path kept = file.resolveSibling(file.getFileName() + ".original-" + modified);
@@ -32,7 +38,10 @@ final class OriginalRdb {
     LOG.warn("A save replaces {} and loses what was skipped, so it is also kept as {}", file, kept);
   }
 
-  /** A save renames a new file over the old one, which leaves a hard link intact. */
+  /**
+   * Hard-links the file, or copies it if linking fails. A link is safe because a save replaces the
+   * file by renaming.
+   */
   private static void linkOrCopy(Path file, Path kept) throws IOException {
     try {
       Files.createLink(kept, file.toRealPath());
@@ -42,7 +51,7 @@ final class OriginalRdb {
       try (FileChannel copy = FileChannel.open(draft, StandardOpenOption.READ)) {
         copy.force(true);
       }
-      // Fails rather than replace another file of that name.
+      // This move fails if the target exists, so no earlier copy is overwritten.
       Files.move(draft, kept);
     }
   }

@@ -24,8 +24,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An earlier state of the dataset, rebuilt from a base and the AOF alongside the live dataset. It
- * has its own commands and scripts, which propagate nothing and notify no clients.
+ * An earlier state of the dataset, rebuilt from the AOF and kept separate from the live dataset. It
+ * has its own command table and scripts, which propagate nothing and notify no clients.
  *
  * <p>Owned by: the thread that creates it.
  */
@@ -53,20 +53,21 @@ public final class PastDataset implements AutoCloseable {
     LogCommands.declare(commands, config, dataset, scripts, plugins);
   }
 
-  /** How much memory its keys take. */
+  /** The memory used by this dataset's keys and values. */
   public long usedBytes() {
     return dataset.memory.usedBytes();
   }
 
   /**
-   * Loads the base, unless the AOF holds the whole stream, and replays the AOF after it.
+   * Loads the base snapshot and replays the AOF up to offset {@code to}. With a null base, replays
+   * from the start of the stream.
    *
    * @return the database selected at {@code to}
    */
   public int load(SegmentedLog log, @Nullable BaseInfo base, long to, LoadProgress progress)
       throws IOException {
     int database = new DatasetLoader(config, dataset, commands, progress).rebuild(log, base, to);
-    // Finish lazy freeing now, because no executor runs slices for this dataset.
+    // Finish lazy freeing now, because this dataset has no executor to do it in the background.
     LazyFree deleted = dataset.keyspace.lazyFree();
     while (!deleted.isIdle()) {
       deleted.slice(Long.MAX_VALUE);
@@ -81,7 +82,10 @@ public final class PastDataset implements AutoCloseable {
     void giveTo(ReplayTarget target) throws IOException;
   }
 
-  /** Loads the wanted keys of a base, if there is one, and applies commands. No key expires. */
+  /**
+   * Loads the keys that match {@code wanted} from the base snapshot, if any, then replays {@code
+   * stream}. No key expires.
+   */
   public void load(@Nullable Path base, Predicate<RdbEntry> wanted, Commands stream)
       throws IOException {
     new DatasetLoader(config, dataset, commands, LoadProgress.NONE)

@@ -3,7 +3,7 @@ package dev.millrace.engine.recovery;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.core.Dataset;
 
-/** The commands that plugins add and that an AOF can therefore hold. */
+/** Supplies the commands of plugins, which are needed to replay an AOF. */
 @FunctionalInterface
 public interface PluginCommands {
   /** The plugins' write commands, bound to {@code dataset}. */

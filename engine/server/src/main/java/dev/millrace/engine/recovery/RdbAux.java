@@ -28,7 +28,7 @@ public final class RdbAux {
     }
   }
 
-  /** The database that was selected in the replication stream where the snapshot was taken. */
+  /** The database that was selected in the replication stream at the snapshot's offset. */
   public static int selectedDatabase(Map<String, String> aux) {
     String database = aux.getOrDefault("repl-stream-db", "0");
     return database.matches("\\d{1,9}") ? Integer.parseInt(database) : 0;

@@ -70,9 +70,9 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
   }
 
   /**
-   * The single-file AOF of a redis-server before version 7; null if there is none, or the AOF
-   * directory holds another AOF. An interrupted upgrade to version 7 may have left a temporary file
-   * in that directory, or a manifest that lists the file before it was moved.
+   * Finds a single-file AOF written by Redis before version 7. Returns null if there is none, or if
+   * the AOF directory holds another AOF. Leftovers of an interrupted upgrade to version 7 do not
+   * count as another AOF: a temporary file, or a manifest that lists only the unmoved single file.
    */
   public static @Nullable Path singleFile(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
@@ -94,9 +94,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     return isListed || !isOther ? single : null;
   }
 
-  /**
-   * The files listed in the AOF manifest, whichever server wrote them, to be loaded as Redis does.
-   */
+  /** Treats the files in the AOF manifest as a Redis AOF, even if Millrace wrote them. */
   public static RedisLog listed(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
     Path manifest = manifest(directory, config.persistence.appendfilename.value());
@@ -172,7 +170,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
           for (Path file : files) {
             loading.load(file, file.equals(files.getLast()));
           }
-          // From here on, Millrace writes the stream.
+          // Switch back to Millrace's JSON dialect, because Millrace writes all later commands.
           dataset.keyspace.jsonDialect(JsonDialect.MILLRACE);
           LOG.info(
               "loaded {} keys from the base and {} commands from the AOF in {} ms",
@@ -182,7 +180,10 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
         });
   }
 
-  /** redis-server writes a renamed command to its AOF under the new name. */
+  /**
+   * Returns a lookup that also knows renamed commands, because redis-server writes the new name to
+   * its AOF.
+   */
   private static CommandLookup lookup(CommandTable commands) {
     TypedNames typed = commands.typed();
     if (!typed.any()) {

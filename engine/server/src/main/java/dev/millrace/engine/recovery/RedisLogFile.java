@@ -59,7 +59,7 @@ public final class RedisLogFile {
       }
     }
     if (found != null) {
-      // The replay is stricter than the scanner.
+      // The scanner found nothing wrong, but the replay is stricter, so report the replay's error.
       throw found;
     }
     return whole;

@@ -7,14 +7,17 @@ import dev.millrace.engine.protocol.RequestLimits;
 import dev.millrace.engine.snapshot.WorkAhead;
 
 /**
- * Decodes a range of the stream a few hundred commands at a time, looks them up and hashes their
- * keys. The mapped AOF is decoded in place, because a copy would cost as much as the rest of the
- * processing.
+ * Decodes a range of the AOF, a few hundred commands at a time. Also looks up each command and
+ * hashes its key. The memory-mapped AOF is decoded in place, because a copy would cost as much as
+ * the rest of the processing.
  *
  * <p>Owned by: the decoder thread.
  */
 final class StreamDecoding implements WorkAhead.Work<DecodedPart> {
-  /** Small enough that short commands fit in a buffer's initial argument index. */
+  /**
+   * Commands per batch. Small enough that short commands do not make the buffer's argument index
+   * grow.
+   */
   private static final int COMMANDS = 512;
 
   private static final long PIECE_BYTES = 1 << 20;
@@ -57,7 +60,8 @@ final class StreamDecoding implements WorkAhead.Work<DecodedPart> {
       if (into.commands.count() > 0) {
         return true;
       }
-      // One command longer than the piece, or empty lines only.
+      // No command was decoded: the next command is longer than this chunk, or the chunk has only
+      // empty lines.
       piece = Math.min(decoded == 0 ? 2 * piece : PIECE_BYTES, bytes - at);
       piece = Math.min(piece, RequestLimits.COMMAND_BYTES_MAX);
     }

@@ -4,8 +4,8 @@ import dev.millrace.aof.format.StreamScanner;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Finds the end of the last complete unit in a range of the stream. A unit is a command, or a
- * transaction from MULTI to EXEC.
+ * Finds the end of the last complete command or MULTI/EXEC transaction ("unit") in a range of the
+ * replication stream.
  *
  * <p>Stateless; any thread.
  */

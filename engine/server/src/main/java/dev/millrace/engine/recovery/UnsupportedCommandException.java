@@ -10,7 +10,7 @@ public final class UnsupportedCommandException extends IOException {
 
   private final boolean partlyApplied;
 
-  /** For a command that has changed nothing. */
+  /** Creates the exception for a command that left the dataset unchanged. */
   public UnsupportedCommandException(String message) {
     this(message, false);
   }
@@ -21,10 +21,10 @@ public final class UnsupportedCommandException extends IOException {
   }
 
   /**
-   * For a command received from the master.
+   * Creates the exception for a command received from the master.
    *
    * @param command the description from {@code Unsupported}
-   * @param partlyApplied whether part of it or of its transaction has been applied
+   * @param partlyApplied whether the command or its transaction was partly applied
    */
   public static UnsupportedCommandException ofMaster(String command, boolean partlyApplied) {
     return new UnsupportedCommandException("the master sent " + command, partlyApplied);

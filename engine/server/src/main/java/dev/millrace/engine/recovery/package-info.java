@@ -1,6 +1,6 @@
 /**
- * Rebuilds a dataset from disk: from an RDB file, from our AOF, or from the AOF of a redis-server.
- * The start, DEBUG RELOAD, a rollback and the tools all load through {@code DatasetLoader}.
+ * Rebuilds a dataset from an RDB file, a Millrace AOF or a redis-server AOF. Startup, DEBUG RELOAD,
+ * rollbacks and the tools all load through {@code DatasetLoader}.
  */
 @NullMarked
 package dev.millrace.engine.recovery;

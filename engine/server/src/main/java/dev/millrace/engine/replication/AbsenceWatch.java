@@ -15,18 +15,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Monitors the {@link AbsentReplicas}: reports them in INFO, logs warnings before and when one can
- * no longer resume, and persists them across restarts.
+ * Monitors disconnected replicas ({@link AbsentReplicas}), reports them in INFO, and persists the
+ * list across restarts. Logs a warning when a replica will soon need a full sync, and another when
+ * it does.
  *
- * <p>Owned by: executor thread; {@link #restore} before it starts, {@link #close} after it has
- * stopped.
+ * <p>Owned by: executor thread. {@link #restore} runs before the executor starts, and {@link
+ * #close} after it has stopped.
  */
 final class AbsenceWatch {
   private static final Logger LOG = LoggerFactory.getLogger(AbsenceWatch.class);
   private static final long SECOND_MILLIS = 1000;
 
-  // A write burst can exhaust the headroom within a second, so this much growth also triggers a
-  // check.
+  // Also check after the stream grows this much, because a write burst can use up a replica's
+  // retention within a second.
   private static final long CHECK_BYTES = 256 << 10;
 
   private final Replication replication;
@@ -36,7 +37,8 @@ final class AbsenceWatch {
   private final LongSupplier backlogBytes;
   private final WriteRate rate = new WriteRate();
 
-  // Whether this server was a master when the known replicas followed it.
+  // Whether this server was a master (not an intermediate replica) when the listed replicas were
+  // connected.
   private boolean ofMaster;
   private @Nullable ReplicationId rateId;
   private long checkedMillis;
@@ -45,7 +47,8 @@ final class AbsenceWatch {
   /**
    * Watches the replicas of {@code replication}.
    *
-   * @param isLogKept whether the next start finds the AOF; without it no position is worth saving
+   * @param isLogKept whether the AOF survives a restart; replica positions are saved only if it
+   *     does
    * @param backlogBytes {@code repl-backlog-size}
    */
   AbsenceWatch(
@@ -82,7 +85,8 @@ final class AbsenceWatch {
   }
 
   /**
-   * Restarts the grace periods once the dataset is loaded, because no replica could resume earlier.
+   * Restarts the disconnected replicas' grace periods after loading, because no replica can
+   * reconnect while the dataset loads.
    */
   void loaded(long nowMillis) {
     replication.claims().restartGraces(nowMillis);
@@ -91,20 +95,20 @@ final class AbsenceWatch {
   /** Runs the periodic checks, ten times a second. */
   void tick(Role role, long nowMillis) {
     if (!replication.history().id().equals(rateId)) {
-      // After a full sync the offset has jumped.
+      // Restart the write rate measurement, because a full sync makes the offset jump.
       rateId = replication.history().id();
       rate.restart();
     }
     rate.sample(replication.offset(), nowMillis);
-    // Use the configured master, because a replica that is shutting down has already closed its
-    // link.
+    // Take the role from the configuration, not the link: a replica that is shutting down has
+    // already closed its link.
     boolean isMaster = !role.master().isSet();
     LinkStatus link = role.link();
     if (isMaster) {
       ofMaster = true;
     } else if (ofMaster && link != null && link.isConnected()) {
-      // After a failover the replicas follow the new master; any that stay with this server
-      // reconnect.
+      // After a failover, forget the former replicas: they follow the new master, or will reconnect
+      // here.
       absent.forgetAll();
       ofMaster = false;
     }
@@ -138,7 +142,7 @@ final class AbsenceWatch {
         rate.bytesPerSecond(sources.end(), nowMillis));
   }
 
-  /** Warns when the state has become worse than what was reported. */
+  /** Logs a warning if the replica has come close to needing a full sync, or now needs one. */
   private static AbsentReplica report(
       AbsentReplica replica, Outlook outlook, RetentionLimit limit) {
     Outlook.State state = outlook.stateAfter(replica.reported());
@@ -174,7 +178,10 @@ final class AbsenceWatch {
     return isOutOfReach(lost) ? " To keep more in future, " + remedy(lost) + "." : "";
   }
 
-  /** Whether a retention limit prevents the resume, rather than a different history. */
+  /**
+   * Whether the replica needs a full sync because of a retention limit, as opposed to a diverged
+   * history.
+   */
   private static boolean isOutOfReach(Outlook outlook) {
     return outlook.rule() == ResyncDecision.Rule.BEFORE_LOG || !outlook.setting().isEmpty();
   }
@@ -188,7 +195,7 @@ final class AbsenceWatch {
         : "raise " + outlook.setting();
   }
 
-  /** The fields of INFO. */
+  /** Writes the INFO fields about disconnected replicas. */
   void writeInfo(InfoWriter out, long nowMillis) {
     List<AbsentReplica> all = absent.all();
     out.field("absent_replicas", all.size());
@@ -213,21 +220,21 @@ final class AbsenceWatch {
   }
 
   /**
-   * Saves the list now. Requires {@link #isSaved}.
+   * Saves the list of replicas now. Requires {@link #isSaved}.
    *
-   * @param then called later, with null once it is on disk, or with the error
+   * @param then called later with the error, or with null once the list is on disk
    */
   void save(Consumer<@Nullable String> then) {
     disk.update(ofMaster, absent.all(), replication.replicas().positions());
     disk.save(then);
   }
 
-  /** Whether the list outlives a restart. */
+  /** Whether the list of replicas is persisted across restarts. */
   boolean isSaved() {
     return isLogKept.getAsBoolean();
   }
 
-  /** Saves the last positions. Does I/O. */
+  /** Saves the replicas' final offsets. Does I/O. */
   void close() {
     if (isLogKept.getAsBoolean()) {
       disk.close(ofMaster, absent.all(), replication.replicas().positions());

@@ -22,7 +22,8 @@ record AbsentReplica(
     Outlook.State reported) {
 
   /**
-   * Limits what a client with wrong ACKs can retain. Larger than the socket and replica buffers.
+   * The most sent but unacknowledged data that is retained for a replica. It guards against wrong
+   * ACKs, and is larger than the socket and replica buffers.
    */
   private static final long UNACKNOWLEDGED_BYTES_MAX = 512L << 20;
 
@@ -33,12 +34,12 @@ record AbsentReplica(
         : Math.max(offset, sentOffset - UNACKNOWLEDGED_BYTES_MAX);
   }
 
-  /** Whether it is a server. Backup tools and slot imports announce no port. */
+  /** Whether the peer is a real replica server. Backup tools and slot imports announce no port. */
   boolean isServer() {
     return address.port() > 0;
   }
 
-  /** Whether a PSYNC for that position may come from this replica. */
+  /** Whether a PSYNC with this replication ID and offset could come from this replica. */
   boolean mayAskFor(ReplicationId askedId, long askedOffset) {
     return id.equals(askedId) && offset <= askedOffset && askedOffset <= sentOffset;
   }
@@ -47,7 +48,10 @@ record AbsentReplica(
     return new AbsentReplica(address, id, offset, sentOffset, sinceMillis, state);
   }
 
-  /** The entry to restore after a crash at {@code nowMillis}, when the sent offset is unknown. */
+  /**
+   * Returns this entry as it should be restored if the server crashes at {@code nowMillis}. The
+   * sent offset is then unknown.
+   */
   AbsentReplica afterCrash(long nowMillis) {
     return new AbsentReplica(address, id, offset, Long.MAX_VALUE, nowMillis, reported);
   }

@@ -15,7 +15,10 @@ import java.util.function.UnaryOperator;
  * <p>Owned by: executor thread.
  */
 final class AbsentReplicas {
-  /** L7: replicas in containers may get a new address every time. */
+  /**
+   * Bounds the list (law L7), because a containerized replica may get a new address at every
+   * restart.
+   */
   static final int ENTRIES_MAX = 64;
 
   private static final Comparator<AbsentReplica> LEAST_USEFUL_FIRST =
@@ -23,7 +26,8 @@ final class AbsentReplicas {
           .thenComparingLong(AbsentReplica::sinceMillis);
 
   private final List<AbsentReplica> entries = new ArrayList<>();
-  // Oldest first. Includes clients that are not in the entries list.
+  // The running grace periods, oldest first. Also covers clients such as backup tools, which are
+  // not in 'entries'.
   private final List<Grace> graces = new ArrayList<>();
 
   /** All entries, in order of disconnection. */
@@ -31,7 +35,10 @@ final class AbsentReplicas {
     return Collections.unmodifiableList(entries);
   }
 
-  /** Adds a replica. A full list evicts the oldest entry that cannot resume, or else the oldest. */
+  /**
+   * Adds a replica. If the list is full, evicts the oldest entry, preferring replicas that already
+   * need a full sync.
+   */
   void left(AbsentReplica replica) {
     forget(replica.address());
     if (entries.size() == ENTRIES_MAX) {
@@ -63,7 +70,8 @@ final class AbsentReplicas {
   }
 
   /**
-   * Ends the grace period of an unlisted client that reconnected, matched by its PSYNC position.
+   * Ends the grace period of a reconnected client that announces no port, such as a backup tool.
+   * The client is identified by its PSYNC position.
    */
   void unlistedReturns(ReplicationId askedId, long askedOffset) {
     graces.stream()
@@ -80,9 +88,10 @@ final class AbsentReplicas {
   }
 
   /**
-   * Removes a replica that reconnected from a new address, matched by its PSYNC position; returns
-   * false if none matches. Among several matches, the same port is preferred. A wrong choice
-   * corrects itself when the other replica reconnects and removes the remaining entry.
+   * Removes a replica that reconnected from a new address, identified by its PSYNC position.
+   * Returns false if no entry matches. If several match, prefers an entry with the same port.
+   * Removing the wrong replica's entry is harmless: when that replica reconnects, it removes the
+   * leftover entry.
    */
   boolean forgetMoved(ReplicaOf newAddress, ReplicationId askedId, long askedOffset) {
     return entries.stream()

@@ -10,29 +10,32 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: executor thread.
  */
 public interface ApplyControl {
-  /** Replication offset of the dataset: the end of the last unit applied. */
+  /** The dataset's replication offset: the end of the last applied command or transaction. */
   long appliedOffset();
 
-  /** Sets a limit: no unit that ends after {@code offset} is applied. */
+  /** Sets the stop point: no command or transaction that ends after {@code offset} is applied. */
   void until(long offset);
 
   /**
-   * Sets a limit: nothing received after the Unix time {@code millis} is applied.
+   * Sets the stop point: nothing received after the Unix time {@code millis} is applied.
    *
    * @return false if later data has already been applied
    */
   boolean untilTime(long millis);
 
-  /** Applies the stream up to the limit without delay, until {@link #resume}. */
+  /**
+   * Applies writes without delay, up to any stop point set by {@link #until}. Lasts until {@link
+   * #resume}.
+   */
   void catchUp();
 
-  /** Clears the limit and catch-up mode, and returns to the configured delay. */
+  /** Clears the stop point and catch-up mode, and returns to the configured delay. */
   void resume();
 
   /**
-   * Persists the limit across restarts.
+   * Persists the stop point set by {@link #until} across restarts.
    *
-   * @param then called later, with null once it is on disk, or with the error
+   * @param then called later with the error, or with null on success
    */
   void saveLimit(Consumer<@Nullable String> then);
 }

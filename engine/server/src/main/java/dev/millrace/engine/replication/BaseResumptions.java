@@ -17,8 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The master's side of resuming a full sync: tells a replica the identity of its base, and finds
- * that base again when the replica returns with a part of it. {@link BasePart} has the wire format.
+ * The master's side of resuming an interrupted full sync. Tells a replica which base snapshot it is
+ * receiving, and finds that snapshot again when the replica reconnects with a partial copy. {@link
+ * BasePart} has the wire format.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,8 +27,8 @@ final class BaseResumptions {
   /**
    * How a full sync is served.
    *
-   * @param rest what the replica still lacks, which the caller closes; null if it needs a whole
-   *     base
+   * @param rest the remainder of the snapshot, or null if the replica needs a whole snapshot; the
+   *     caller must close it
    */
   record Answer(ResyncDecision decision, @Nullable BaseFile rest) {}
 
@@ -47,7 +48,10 @@ final class BaseResumptions {
     this.counters = counters;
   }
 
-  /** Amends the decision for a full sync by what the replica holds. */
+  /**
+   * Decides whether a full sync can continue from the partial snapshot that the replica already
+   * has.
+   */
   Answer decide(Replica replica, ResyncDecision full, ResyncSources sources) {
     BasePart part = replica.heldPart();
     if (part == null || !replica.resumesBases() || !replica.wantsWholeDataset()) {
@@ -82,10 +86,12 @@ final class BaseResumptions {
   }
 
   /**
-   * Announces and claims a base that is about to be sent, if the replica could resume it.
+   * Sends the identity of a base snapshot and retains the snapshot, if the replica can resume
+   * interrupted transfers.
    *
-   * @param sender of the connection that carries the base, which may be the replica's second one
-   * @return what that sender is to send
+   * @param sender the sender for the snapshot's connection, which may be the replica's second
+   *     connection
+   * @return the part of the snapshot to send
    */
   BaseFile announce(Replica replica, ReplicaSender sender, BaseFile base) {
     BaseIdentity identity = base.identityUnder(history.get().id());
@@ -98,7 +104,9 @@ final class BaseResumptions {
     return base.after(start);
   }
 
-  /** A client that wants no stream, and so never acknowledges, was sent all of its base. */
+  /**
+   * Records that an RDB-only client was sent its whole snapshot. Such a client never sends an ACK.
+   */
   void delivered(Replica client, long offset) {
     unloaded.loaded(client, offset);
   }

@@ -6,15 +6,15 @@ import org.jspecify.annotations.Nullable;
 enum Capability {
   /** Accepts an RDB delimited by an EOF mark instead of a length. */
   EOF,
-  /** It understands {@code +CONTINUE <replication id>}. */
+  /** Understands {@code +CONTINUE <replication id>}. */
   PSYNC2,
-  /** It can fetch a base over a second connection, as Redis 8 does. */
+  /** Can fetch the RDB over a second connection, as Redis 8 does. */
   RDB_CHANNEL_REPL,
-  /** It can fetch a base over a second connection, as Valkey does. */
+  /** Can fetch the RDB over a second connection, as Valkey does. */
   DUAL_CHANNEL,
-  /** It reads a dataset and a stream that are compressed with zstd. */
+  /** Accepts a zstd-compressed RDB and replication stream. */
   ZSTD,
-  /** It is Millrace, whatever Valkey version it announces. */
+  /** The replica is a Millrace server, even if it announces a Valkey version. */
   MILLRACE,
   /** Understands {@code +BASE}, and can resume an interrupted base transfer. */
   RESUME_BASE;

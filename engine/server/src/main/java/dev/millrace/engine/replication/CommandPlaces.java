@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that a PSYNC offset is on a command boundary. Since Redis 4.0 a replica's offset always
- * is, so an offset inside a command means that the replica has a different stream, regardless of
- * its replication ID (L5).
+ * Checks that a PSYNC offset is on a command boundary. Since Redis 4.0, replicas request only such
+ * offsets. An offset inside a command therefore means that the replica has a different stream, even
+ * if its replication ID matches (law L5).
  *
  * <p>Owned by: executor thread; the AOF is read on another thread.
  */
@@ -36,10 +36,11 @@ final class CommandPlaces {
   }
 
   /**
-   * Checks a PSYNC offset. An offset that is not retained passes, because the resync policy rejects
-   * it.
+   * Checks that a PSYNC offset is on a command boundary. An offset outside the retained stream
+   * passes here, because the resync policy rejects it later.
    *
-   * @param isBetween called on the executor; synchronously unless the AOF has to be read
+   * @param isBetween receives the result on the executor; synchronously unless the AOF has to be
+   *     read
    */
   void check(long offset, DiskLog log, Consumer<Boolean> isBetween) {
     SegmentedLog open = log.isRunning() ? log.require() : null;
@@ -56,8 +57,8 @@ final class CommandPlaces {
   }
 
   /**
-   * Checks for CRLF before the offset and {@code *} at it. An offset inside a transaction passes,
-   * because detecting that would require reading the whole preceding stream.
+   * Checks that the backlog has CRLF just before the offset and {@code *} at the offset. Does not
+   * detect an offset inside a transaction, which would require reading the whole preceding stream.
    */
   private boolean isInMemory(long offset) {
     long from = Math.max(backlog.held().start(), offset - LINE_END_BYTES);

@@ -12,7 +12,10 @@ public interface Consensus {
   /** Asynchronous replication: everything counts as committed. */
   Consensus NONE = new Consensus() {};
 
-  /** Whether this replica is a node of the group, so that commits may wait for it. */
+  /**
+   * Whether the replica belongs to this consensus group, in which case commits may wait for its
+   * ACK.
+   */
   default boolean waitsFor(Replica replica) {
     return false;
   }
@@ -31,10 +34,13 @@ public interface Consensus {
     throw new CommandError("ERR this server does not run with consensus-voters");
   }
 
-  /** A replica has sent {@code REPLCONF ACK}. */
+  /** Called when a replica sends {@code REPLCONF ACK}. */
   default void acknowledged() {}
 
-  /** A shutdown begins: a leader hands over, and a follower leaves the in-sync replicas. */
+  /**
+   * Called when a shutdown begins. A leader transfers leadership, and a follower leaves the in-sync
+   * replica set.
+   */
   default void leave() {}
 
   /** Whether the server can stop now without making the other nodes wait for a timeout. */
@@ -42,6 +48,6 @@ public interface Consensus {
     return true;
   }
 
-  /** The shutdown was cancelled. */
+  /** Called when a shutdown is cancelled. */
   default void stay() {}
 }

@@ -53,7 +53,7 @@ public final class Failover {
   private final HandoverRule rule;
   private State state = State.NONE;
   private @Nullable ReplicaOf target;
-  // 0 for none.
+  // When to stop waiting for the target, in Unix milliseconds; 0 for no timeout.
   private long deadlineMillis;
   private boolean forced;
 
@@ -148,7 +148,7 @@ public final class Failover {
     clients.pauses().holdWrites(Pauses.Holder.FAILOVER, false);
   }
 
-  /** The target has answered our PSYNC … FAILOVER. */
+  /** Handles the target's reply to PSYNC … FAILOVER. */
   private void answered(boolean accepted) {
     if (state != State.IN_PROGRESS) {
       return;
@@ -161,7 +161,10 @@ public final class Failover {
     }
   }
 
-  /** Hands over once the target has caught up, and handles the timeout. Call between units. */
+  /**
+   * Hands over once the target has caught up, and handles the timeout. Call between commands,
+   * outside a transaction.
+   */
   public void endOfRound() {
     if (state != State.WAITING) {
       return;

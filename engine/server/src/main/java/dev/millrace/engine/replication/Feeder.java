@@ -10,14 +10,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies the sender of each replica fed from the backlog that the stream has grown. The replica's
- * event loop writes the backlog's blocks to the socket; nothing is copied or queued here.
+ * Notifies each {@link ReplicaSender} when the replication stream has grown. The replica's event
+ * loop then writes the backlog's blocks to the socket; nothing is copied or queued here.
  *
- * <p>A replica that is ahead of a crashed master needs a full sync. So if a restart would load the
- * AOF, replicas get only what the journal has written, and the journal thread does the notifying.
+ * <p>If the AOF survives restarts, replicas get only what is already written to the AOF, and the
+ * journal thread does the notifying. Otherwise a replica could be ahead of a crashed master, and
+ * would need a full sync.
  *
- * <p>Threads: {@link #feed} runs on the feeder thread, a consumer of the stream ring, or on the
- * journal thread. The executor changes the senders and the order.
+ * <p>Threads: {@link #feed} runs on the journal thread or on the feeder thread, which consumes the
+ * stream ring. The executor adds and removes senders and sets the {@link Order}.
  */
 public final class Feeder implements EventHandler<StreamEvent> {
   private static final Logger LOG = LoggerFactory.getLogger(Feeder.class);
@@ -45,7 +46,10 @@ public final class Feeder implements EventHandler<StreamEvent> {
     this.hurryJournal = hurryJournal;
   }
 
-  /** Sets the pace of the feeder thread. Before the ring starts. */
+  /**
+   * Sets the {@link Pace} through which the feeder thread is woken early. Call before the stream
+   * ring starts.
+   */
   void pacedBy(Pace given) {
     pace = given;
   }
@@ -59,7 +63,10 @@ public final class Feeder implements EventHandler<StreamEvent> {
     return order == Order.AT_ONCE ? Long.MAX_VALUE : writtenOffset.getAsLong();
   }
 
-  /** Wakes the feeding thread, because a client is waiting for replication. Any thread. */
+  /**
+   * Wakes the thread that feeds the replicas, because a client is waiting for replication. Any
+   * thread.
+   */
   void hurry() {
     if (limit() != Long.MAX_VALUE) {
       hurryJournal.run();
@@ -83,7 +90,10 @@ public final class Feeder implements EventHandler<StreamEvent> {
     }
   }
 
-  /** Never throws, because a fault in one replica's sender must not end the journal. */
+  /**
+   * Notifies every sender of new data. Never throws, because one sender's fault must not stop the
+   * journal thread.
+   */
   void feed() {
     for (ReplicaSender sender : senders) {
       try {

@@ -7,13 +7,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether replicas wait for the journal, and how long the feeding thread may batch the
- * stream before sending it.
+ * Controls how promptly writes are sent to replicas: whether they must be written to the AOF first,
+ * and how long they may be batched.
  *
  * <p>Owned by: executor thread.
  */
 final class FeederPacing implements Periodic {
-  /** The allowed delay for a thread that is not feeding any replica. */
+  /** How long the feeder or journal thread may sleep while no replica depends on that thread. */
   private static final long IDLE_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
@@ -26,8 +26,9 @@ final class FeederPacing implements Periodic {
   private static final long BUSY_BYTES_PER_MILLI = 1024;
 
   /**
-   * Replicas stop waiting for a journal that has stalled this long. Otherwise a hung disk would
-   * withhold acknowledged writes and PINGs from them, and they would time out.
+   * After AOF writes have stalled this long, data is sent to replicas without waiting for the AOF.
+   * Otherwise a hung disk would hold back acknowledged writes and PINGs, and the replicas would
+   * time out.
    */
   private static final long STALL_MILLIS = 1000;
 
@@ -73,8 +74,8 @@ final class FeederPacing implements Periodic {
     lastMillis = nowMillis;
     lastWritten = written;
 
-    // With consensus, do not wait for the journal: clients wait for the replicas, and replicas do
-    // not automatically follow a restarted leader.
+    // With synchronous replication, send before the AOF write, because clients are waiting for the
+    // replicas. This is safe because replicas do not automatically follow a restarted leader.
     boolean isSynchronous = replication.commit().isSynchronous();
     boolean awaitsJournal = !isSynchronous && Math.abs(nowMillis - progressMillis) < STALL_MILLIS;
     feeder.order(awaitsJournal ? Feeder.Order.AFTER_JOURNAL : Feeder.Order.AT_ONCE);
@@ -87,7 +88,7 @@ final class FeederPacing implements Periodic {
     pace.napNanos(journalFeeds ? IDLE_NAP_NANOS : napNanos);
     store.replicasWait(journalFeeds ? napNanos : IDLE_NAP_NANOS);
     if (!journalFeeds) {
-      // Send any data held for a journal that has since stalled or hit a full disk.
+      // Send any data that was still waiting for its AOF write when the disk stalled or filled up.
       feeder.feed();
     }
   }

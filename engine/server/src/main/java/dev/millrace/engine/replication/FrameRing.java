@@ -9,13 +9,15 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Compresses the live stream for one replica, and holds the frames until they are written to its
- * socket. Every write is a whole frame, so that the replica can verify it before applying it.
+ * Compresses the live replication stream for one replica, and holds the zstd frames until they are
+ * written to the socket. Each write is a whole frame, so that the replica can verify the data
+ * before applying it.
  *
- * <p>L7: frames are sent in order and added only while the connection is writable, so the ring
- * never overwrites an unsent frame.
+ * <p>The ring has a fixed size (law L7). It never overwrites an unsent frame, because frames are
+ * sent in order and added only while the connection is writable.
  *
- * <p>Owned by: the sender's pump; frames are released on the event loop.
+ * <p>Owned by: the thread running the {@link ReplicaSender}'s send loop; frames are released on the
+ * event loop.
  */
 final class FrameRing implements AutoCloseable {
   /** Room for the outstanding output, the next frame, and the space wasted at wrap-around. */
@@ -38,8 +40,8 @@ final class FrameRing implements AutoCloseable {
   }
 
   /**
-   * Sends up to {@link FrameEncoder#PLAIN_BYTES_MAX} bytes, and returns the size of their frame.
-   * The connection must be writable.
+   * Compresses and sends up to {@link FrameEncoder#PLAIN_BYTES_MAX} bytes, and returns the
+   * compressed size. The connection must be writable.
    */
   int write(ByteBuffer plain) {
     if (users.get() == 1 || ring.remaining() < FrameEncoder.ENCODED_BYTES_MAX) {

@@ -18,18 +18,19 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses a base for each replica that needs a full sync: the newest base if nothing was written
- * since, the base in progress if little was, or else a new one. Loading the base thus gives a
- * replica the writes made before its request, and the stream supplies the later ones.
+ * Chooses a base snapshot for each replica that needs a full sync. The newest snapshot is reused if
+ * there were no writes since it was taken. A snapshot in progress is shared if there were only a
+ * few. Otherwise a new snapshot is taken. The replication stream supplies the writes after the
+ * snapshot.
  *
- * <p>A full disk must not block full syncs, because that is when the data has to be moved. If a new
- * base does not fit, the snapshot is written to memory; if that fails too, the newest base is sent
- * with the whole stream after it.
+ * <p>A full disk must not block full syncs, because they are how data is moved off that disk. If a
+ * new snapshot does not fit on disk, it is written to memory. If that fails too, the newest
+ * existing snapshot is sent, followed by all later writes.
  *
  * <p>Owned by: executor thread.
  */
 public final class FullSyncs implements Slice {
-  /** A replica that waits for a base. */
+  /** Callbacks for a replica that is waiting for the base snapshot of its full sync. */
   interface Waiting {
     /**
      * Reports the offset of the base that the replica will get.
@@ -38,28 +39,32 @@ public final class FullSyncs implements Slice {
      */
     void cut(long offset, int database);
 
-    /** Whether the replica needs a base whose selected database is known. */
+    /** Whether the replica must be told which database is selected at the snapshot's offset. */
     default boolean mustKnowDatabase() {
       return false;
     }
 
     /**
-     * Whether the replica gets only the RDB, which must then contain all writes before its request.
+     * Whether the client gets only the RDB and no stream. The RDB must then include every write
+     * made before the sync request.
      */
     default boolean getsNoStream() {
       return false;
     }
 
-    /** The base is ready, and the AOF is pinned at its offset. */
+    /**
+     * Called when the snapshot is ready to send. The AOF is retained from the snapshot's offset on.
+     */
     void ready(BaseFile base);
 
-    /** No base could be produced. */
+    /** Called when no snapshot could be produced. */
     void failed(String reason);
   }
 
   /**
-   * A replica joins the base in progress if at most this many bytes were written since it started,
-   * because it receives them right after the base. Otherwise it waits for the next base.
+   * The most bytes of writes that a running snapshot may lack for a new replica to share it. The
+   * replica gets those writes right after the snapshot. Beyond this limit, the replica waits for
+   * the next snapshot.
    */
   private static final long SHARED_DESPITE_BYTES = 1 << 20;
 
@@ -83,13 +88,16 @@ public final class FullSyncs implements Slice {
   private final BooleanSupplier mayTakeBase;
   private final List<Asked> queue = new ArrayList<>();
 
-  /** The most preferred source that has not failed since the last successful one. */
+  /**
+   * The snapshot source to try next. A failure moves on to the next fallback, and a success resets
+   * it.
+   */
   private Source source = Source.NEW_BASE;
 
   /**
-   * Serves full syncs from the bases of {@code log}.
+   * Serves full syncs from the base snapshots of {@code log}.
    *
-   * @param mayTakeBase whether the dataset currently allows a base
+   * @param mayTakeBase whether the dataset may be snapshotted now
    */
   FullSyncs(
       Bases bases,
@@ -126,17 +134,19 @@ public final class FullSyncs implements Slice {
     }
   }
 
-  /** Whether bases of the dataset can be taken at the moment. */
+  /** Whether a base snapshot may be taken now. */
   boolean mayTakeBase() {
     return mayTakeBase.getAsBoolean();
   }
 
-  /** An empty RDB at an offset. */
+  /** Builds an empty RDB whose header has the given replication offset. */
   byte[] noKeys(long offset) {
     return bases.ofNoKeys(offset);
   }
 
-  /** The RDB of the function libraries at an offset, without keys. */
+  /**
+   * Builds an RDB with only the function libraries. Its header has the given replication offset.
+   */
   byte[] functions(long offset) {
     return bases.ofFunctions(offset);
   }
@@ -185,7 +195,8 @@ public final class FullSyncs implements Slice {
         queue.removeFirst();
         return;
       }
-      // The estimate of a base's size may have been too high.
+      // Try the disk anyway if it is writable, because the snapshot's size may have been
+      // overestimated.
       next = isWritable ? Source.NEW_BASE : Source.MEMORY;
     }
     if (next == Source.NEW_BASE) {
@@ -219,7 +230,8 @@ public final class FullSyncs implements Slice {
     if (all.isEmpty() || !keeper.maySendBase()) {
       return false;
     }
-    // An in-memory base is freed once its replicas are done, so it cannot be reused.
+    // Do not reuse an in-memory snapshot, which is freed after it is sent, or one from an AOF that
+    // needs repair.
     if (log.require().isInMemory() || log.require().checks().needsRepair()) {
       return false;
     }
@@ -250,7 +262,8 @@ public final class FullSyncs implements Slice {
 
     @Override
     public void cut(long offset) {
-      // L4: pin the AOF for this replica from the snapshot point until its transfer has a pin.
+      // Retain the AOF from the snapshot's offset, until the replica's transfer takes over the pin
+      // (law L4).
       pin = log.require().pinForReader(offset);
       waiting.cut(offset, bases.databaseAt(offset));
     }

@@ -3,23 +3,28 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.retention.Claim;
 
 /**
- * A grace period after a disconnection, during which a replica's position is retained however far
- * behind it was. It can then miss as much of the stream as a replica that was caught up.
+ * The period after a replica disconnects during which the AOF is retained for it, however far it
+ * lagged. A lagging replica can thus miss as many new writes as a caught-up replica could.
  *
- * @param replica its last position
- * @param claim the part of the AOF retained for it
- * @param sinceMillis when its link closed, or the server started
+ * @param replica the replica's last position
+ * @param claim the part of the AOF retained for the replica
+ * @param sinceMillis when the link closed, or the server started
  */
 record Grace(AbsentReplica replica, Claim claim, long sinceMillis) {
-  /** The directive that sets its length. */
+  /** The directive that sets the length of the grace period. */
   static final String SETTING = "aof-retention-grace";
 
-  /** For a replica that disconnects now, when the stream ends at {@code end}. */
+  /**
+   * Starts a grace period for a replica that disconnects now. {@code end} is the current
+   * replication offset.
+   */
   static Grace of(AbsentReplica replica, long end, long nowMillis) {
     return new Grace(replica, new Claim(replica.neededOffset(), end), nowMillis);
   }
 
-  /** Also true if the clock has jumped back by a whole period. */
+  /**
+   * Whether the grace period has ended. Also true if the clock has jumped back by a whole period.
+   */
   boolean isOver(long nowMillis, long periodMillis) {
     return Math.abs(nowMillis - sinceMillis) >= periodMillis;
   }

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * To which replicas a FAILOVER may hand over. Writers wait until the target has caught up, which a
- * stale one may need hours for, and would gain nothing from one that cannot accept writes.
+ * Decides which replicas may be the target of a FAILOVER. A stale replica is refused, because
+ * writes are paused while the target catches up, which could take hours. A replica that cannot
+ * accept writes is refused too.
  *
  * <p>Owned by: executor thread.
  *
@@ -21,9 +22,10 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
   private static final Logger LOG = LoggerFactory.getLogger(HandoverRule.class);
 
   /**
-   * Returns if one of the candidates will do. Millrace's Sentinel knows the error by its beginning.
+   * Throws an error if all online candidates are unfit as a failover target. Millrace's Sentinel
+   * matches the start of the error text.
    *
-   * @param acceptsLag whether the operator accepts the loss of what a replica lacks
+   * @param acceptsLag whether the operator accepts losing the writes that the target lacks
    */
   void require(List<Replica> candidates, boolean acceptsLag) {
     String refusal = null;

@@ -3,32 +3,33 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.retention.Headroom;
 
 /**
- * A connected replica's lag and remaining headroom. Pure.
+ * A connected replica's lag, and how much more lag it can afford. Has no side effects.
  *
  * @param bytes the unacknowledged stream bytes
  * @param millis the age of the oldest of those bytes
  * @param growthBytesPerSecond how fast the lag grows; 0 if it does not
- * @param headroom how much more it can lag before it is disconnected
+ * @param headroom how much more the replica can lag before it is disconnected
  */
 record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headroom) {
-  // Replicas acknowledge once a second, so a shorter lag is not meaningful.
+  // A shorter lag than this counts as keeping up, because replicas acknowledge only once a second.
   static final long KEEPS_UP_MILLIS = 3000;
   private static final long FALLS_BEHIND_MILLIS = 10_000;
 
-  /** The PINGs of an idle master add less than this. */
+  /** Lag growth up to this rate is ignored, because an idle master's PINGs can cause it. */
   private static final double IDLE_BYTES_PER_SECOND = 5;
 
-  /** A replica's last state reported in the server log, from best to worst. */
+  /** The lag states that the server log reports for a replica, from best to worst. */
   enum State {
     KEEPING_UP,
-    /** It lags by more than ten seconds, and the lag was growing. */
+    /** The replica's lag has passed ten seconds while growing. */
     FALLING_BEHIND,
-    /** More than half of its headroom is used. */
+    /** The lag is more than half of the amount at which the replica is disconnected. */
     AT_RISK
   }
 
   /**
-   * The time until the headroom runs out at the current growth rate, or {@link Outlook#UNLIMITED}.
+   * Seconds until the replica is disconnected if its lag keeps growing at this rate, or {@link
+   * Outlook#UNLIMITED}.
    */
   long leftSeconds() {
     return isGrowing() ? (long) (headroom.bytes() / growthBytesPerSecond) : Outlook.UNLIMITED;
@@ -38,7 +39,10 @@ record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headro
     return millis >= KEEPS_UP_MILLIS && growthBytesPerSecond > IDLE_BYTES_PER_SECOND;
   }
 
-  /** The state after {@code reported}. It improves only when the replica has caught up. */
+  /**
+   * Returns the new state, given the last reported state. The state improves only once the replica
+   * has caught up.
+   */
   State stateAfter(State reported) {
     if (millis < KEEPS_UP_MILLIS) {
       return State.KEEPING_UP;

@@ -47,7 +47,10 @@ final class LagWatch {
   private final Map<Replica, Trend> trends = new HashMap<>();
   private @Nullable ReplicationId timesId;
 
-  /** Times from this offset on were measured by the monotonic clock; earlier ones are estimates. */
+  /**
+   * The offset from which write times were measured by the monotonic clock. Earlier write times are
+   * estimates.
+   */
   private long measuredFrom;
 
   /**
@@ -61,7 +64,7 @@ final class LagWatch {
     this.backlogBytes = backlogBytes;
   }
 
-  /** Ten times a second. */
+  /** Samples each replica's lag and logs state changes. Called ten times a second. */
   void tick(long nowMillis) {
     if (!replication.history().id().equals(timesId)) {
       restartTimes(nowMillis);
@@ -74,18 +77,23 @@ final class LagWatch {
     trends.keySet().retainAll(attached);
     for (Replica replica : attached) {
       Trend trend = trends.computeIfAbsent(replica, _ -> new Trend(nowMillis));
-      // The lag reads 0 until the position is known; do not count that initial jump as growth.
+      // Sample only once the replica's offset is known. The lag's initial jump from 0 would look
+      // like growth.
       if (replica.sentOffset() != Long.MAX_VALUE) {
         trend.growth.sample(lagBytes(replica), nowMillis);
       }
-      // A replica that has just resumed lags, and has had no time to acknowledge anything.
+      // Do not warn about a replica that has just reconnected: it has had no time to acknowledge
+      // anything.
       if (Math.abs(nowMillis - trend.attachedMillis) >= Lag.KEEPS_UP_MILLIS) {
         report(replica, trend, of(replica, nowMillis));
       }
     }
   }
 
-  /** After a restart or full sync, estimates earlier write times from when segments were sealed. */
+  /**
+   * Rebuilds the index of write times after a restart or full sync. Past write times are estimated
+   * from when each AOF segment was sealed.
+   */
   private void restartTimes(long nowMillis) {
     timesId = replication.history().id();
     times.forgetFrom(0);
@@ -106,7 +114,7 @@ final class LagWatch {
     return Math.max(0, replication.offset() - replica.reachedOffset());
   }
 
-  /** The age of the oldest write that it has not acknowledged. */
+  /** The age of the oldest write that the replica has not acknowledged. */
   long lagMillis(Replica replica) {
     long reached = replication.offset() - lagBytes(replica);
     return TimeUnit.NANOSECONDS.toMillis(times.nanosAtLeast(reached, environment.nanoTime()));
@@ -124,7 +132,8 @@ final class LagWatch {
     long end = replication.offset();
     long bytes = lagBytes(replica);
     SegmentedLog log = replication.log().log();
-    // Use the sent offset: the transfer's pin is there, and a full volume revokes that pin.
+    // Measure from the sent offset, not the acknowledged one. The transfer retains the AOF from
+    // there, and loses that retention when the disk fills.
     long pinned = Math.min(end, replica.sentOffset());
     Headroom onDisk = log == null ? null : log.headroom(Claim.connectedAt(pinned), end);
     Trend trend = trends.get(replica);

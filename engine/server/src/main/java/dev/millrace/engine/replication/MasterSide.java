@@ -34,13 +34,14 @@ public final class MasterSide implements AutoCloseable {
   private final FullSyncs fullSyncs;
   private final Replication replication;
   private final FeederPacing feederPacing;
-  // Separate from the commands' background thread, which a slow fsync here would otherwise block.
+  // A dedicated thread for saving replica positions, so that a slow fsync cannot block commands'
+  // background work.
   private final BackgroundThread saver;
   private final AbsenceWatch absences;
   private final LagWatch lags;
   private final MinReplicas minReplicas;
 
-  /** Serves the stream of {@code storage}, which has not started yet. */
+  /** Creates the master side. Call before the threads of {@code storage} start. */
   public MasterSide(Core core, Storage storage) {
     this.core = core;
     this.storage = storage;
@@ -108,7 +109,7 @@ public final class MasterSide implements AutoCloseable {
     absences.restore(core.clock().refresh());
   }
 
-  /** The dataset is loaded, and replicas are served from now on. */
+  /** Called once the dataset is loaded and replicas can be served. */
   public void loaded() {
     absences.loaded(core.clock().refresh());
   }
@@ -128,12 +129,12 @@ public final class MasterSide implements AutoCloseable {
     return new Failover(replication, role, core.clients(), core.clock(), rule);
   }
 
-  /** Finds a base for each replica that waits for a full sync. */
+  /** The job that finds a base snapshot for each replica that is waiting for a full sync. */
   public Slice fullSyncs() {
     return fullSyncs;
   }
 
-  /** The job that sets how promptly replicas are fed. */
+  /** The job that sets how promptly writes are sent to replicas. */
   public Periodic feederPacing() {
     return feederPacing;
   }
@@ -158,9 +159,9 @@ public final class MasterSide implements AutoCloseable {
   }
 
   /**
-   * PSYNC, REPLICAOF, WAIT, MILLRACE and related commands.
+   * Creates PSYNC, REPLICAOF, WAIT, MILLRACE and related commands.
    *
-   * @param delayed gives the control of a delayed replica, or null while there is no delay
+   * @param delayed supplies the {@link ApplyControl}, or null unless this is a delayed replica
    */
   public CommandGroup commands(
       Role role, Failover failover, Supplier<@Nullable ApplyControl> delayed) {
@@ -180,7 +181,7 @@ public final class MasterSide implements AutoCloseable {
   }
 
   private StreamPosition position(Role role, long askedOffset) {
-    // A loading server has no master link yet, even if it will be a replica.
+    // Do not answer as a master while loading: a replica has no master link yet at that point.
     return role.link() == null && !core.loading().isUnderWay()
         ? lags.position(askedOffset)
         : role.age().position(replication.history().id(), replication.offset(), askedOffset);

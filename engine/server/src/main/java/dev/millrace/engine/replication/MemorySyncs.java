@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves full syncs from an in-memory snapshot when the disk has no space for a base. There is one
- * such snapshot at a time (L7), shared by the replicas that were waiting when it started.
+ * Serves full syncs from an in-memory snapshot when the disk has no space for one. Only one such
+ * snapshot exists at a time (law L7). All replicas that are waiting when the snapshot starts share
+ * it.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,7 +38,7 @@ final class MemorySyncs {
   private final TransferThreads threads;
   private final LongSupplier availableBytes;
 
-  /** The full syncs that still use the snapshot; decremented by any thread. */
+  /** The number of full syncs that still use the snapshot; decremented by any thread. */
   private final AtomicInteger users = new AtomicInteger();
 
   /**
@@ -75,7 +76,8 @@ final class MemorySyncs {
     LOG.warn(
         "The AOF's volume cannot take a new base: writing the snapshot for a full sync to memory");
     if (!stream.isFollowing()) {
-      // Force a SELECT for the replicas, because no new segment starts here.
+      // Force a SELECT for the replicas. Unlike a snapshot on disk, this one starts no new segment,
+      // which would begin with a SELECT.
       stream.forgetSelected();
     }
     stream.publish();

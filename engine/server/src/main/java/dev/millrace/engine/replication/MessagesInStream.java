@@ -5,9 +5,10 @@ import dev.millrace.engine.pubsub.MessageRoute;
 
 /**
  * Propagates Pub/Sub messages in the replication stream, because replicas have their own
- * subscribers. By L1 they also reach the AOF, where replay skips them. Nothing is propagated until
- * a replica has connected since startup: Sentinels publish messages to a restarted former master,
- * and these must not make its stream diverge from its successor's.
+ * subscribers. The messages therefore also reach the AOF (law L1), where replay skips them.
+ *
+ * <p>Propagation begins only once a replica has connected. Otherwise, Sentinel messages to a
+ * restarted former master would make its stream diverge from the new master's.
  *
  * <p>Owned by: executor thread.
  */

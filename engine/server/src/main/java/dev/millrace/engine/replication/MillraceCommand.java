@@ -317,7 +317,7 @@ public final class MillraceCommand implements CommandGroup {
     return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** One line for INFO. */
+  /** Summarizes a resync in one line, for INFO. */
   public static String summary(ResyncAudit.Entry entry) {
     ResyncDecision decision = entry.decision();
     ResyncEnd end = entry.end();

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code min-replicas-to-write}. A replica counts if it was heard from within {@code
- * min-replicas-max-lag}, as in Redis, and has acknowledged every write that is older than that.
+ * Enforces {@code min-replicas-to-write}. As in Redis, a good replica must have been heard from
+ * within {@code min-replicas-max-lag} seconds. It must also have acknowledged every write older
+ * than that limit.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,7 +25,7 @@ public final class MinReplicas {
   private final Cooldown warning = new Cooldown(WARN_AGAIN_MILLIS);
 
   /**
-   * Judges {@code replicas}.
+   * Creates the check over {@code replicas}.
    *
    * @param lagMillis the age of the oldest write that a replica has not acknowledged
    */
@@ -34,7 +35,7 @@ public final class MinReplicas {
     this.settings = settings;
   }
 
-  /** The error for a write while too few replicas count; otherwise null. */
+  /** Returns the NOREPLICAS error if there are too few good replicas; otherwise null. */
   public @Nullable String refusal(long nowMillis) {
     if (!isOn() || good(nowMillis) >= settings.minReplicasToWrite.value()) {
       return null;
@@ -47,7 +48,7 @@ public final class MinReplicas {
     return settings.minReplicasToWrite.value() > 0 && settings.minReplicasMaxLag.value() > 0;
   }
 
-  /** How many replicas count. */
+  /** The number of replicas that count toward {@code min-replicas-to-write}. */
   int good(long nowMillis) {
     int count = 0;
     for (int i = 0; i < attached.size(); i++) {
@@ -64,7 +65,10 @@ public final class MinReplicas {
         && nowMillis - replica.ackMillis() <= settings.minReplicasMaxLag.value() * 1000;
   }
 
-  /** In whole seconds, because a replica acknowledges only once a second. */
+  /**
+   * Whether the replica exceeds {@code min-replicas-max-lag}. Compares whole seconds, because
+   * replicas acknowledge only once a second.
+   */
   private boolean lags(Replica replica) {
     return settings.replicaMaxStaleness.value() > 0
         && lagMillis.applyAsLong(replica) / 1000 > settings.minReplicasMaxLag.value();

@@ -9,14 +9,15 @@ import dev.millrace.backlog.OffsetRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Predicts which resync an absent replica would get now, and how long that remains true. Pure.
+ * Predicts whether a disconnected replica could still get a partial resync, and for how much
+ * longer. Has no side effects.
  *
- * @param rule the rule that would decide its PSYNC
- * @param missedBytes the stream bytes it has not acknowledged
- * @param leftBytes a lower bound on how much more it can miss
- * @param leftSeconds how long that lasts at the current write rate, or {@link #UNLIMITED}
- * @param leftShare the remaining fraction of its byte or time headroom, from 0 to 1
- * @param setting the directive that would extend it; empty if none would
+ * @param rule the rule that would decide the replica's PSYNC
+ * @param missedBytes the stream bytes that the replica has not acknowledged
+ * @param leftBytes a lower bound on how many more bytes the replica can miss
+ * @param leftSeconds the time left at the current write rate, or {@link #UNLIMITED}
+ * @param leftShare the unused fraction of the size or time limit, from 0 to 1
+ * @param setting the directive that would allow a longer absence; empty if none would
  */
 record Outlook(
     ResyncDecision.Rule rule,
@@ -26,29 +27,35 @@ record Outlook(
     double leftShare,
     String setting) {
 
-  /** As {@code leftSeconds}: nothing is being written, and no time limit applies. */
+  /** The value of {@code leftSeconds} when there are no writes and no time limit applies. */
   static final long UNLIMITED = -1;
 
   static final double AT_RISK_SHARE = 0.5;
 
-  // Hysteresis: well above AT_RISK_SHARE, because a volume's free space fluctuates.
+  // The unused fraction of retention at which an at-risk replica counts as safe again. Well above
+  // AT_RISK_SHARE, because free disk space fluctuates.
   private static final double SAFE_AGAIN_SHARE = 0.75;
 
-  /** Stored by name in the {@link ReplicasFile}: never rename one. */
+  /**
+   * Whether a disconnected replica can resume. Never rename a constant: {@link ReplicasFile} stores
+   * the names.
+   */
   enum State {
-    /** It would get a partial resync. */
+    /** The replica would get a partial resync. */
     RESUMABLE,
-    /** Still resumable, but more than half of its headroom is used. */
+    /**
+     * The replica would get a partial resync, but has used more than half of the retention limit.
+     */
     AT_RISK,
-    /** It would get a full sync. */
+    /** The replica would get a full sync. */
     LOST
   }
 
   /**
-   * Computes a replica's outlook.
+   * Computes the prediction for one replica.
    *
-   * @param onDisk the headroom of its offset in the AOF; null if the AOF is not on disk
-   * @param grace the headroom of its {@link Grace}; null without one
+   * @param onDisk the AOF retention left for the replica's offset; null if the AOF is not on disk
+   * @param grace the retention left under the replica's {@link Grace}; null without a grace period
    * @param backlogBytes {@code repl-backlog-size}
    * @param bytesPerSecond how fast the stream grows
    */
@@ -72,7 +79,7 @@ record Outlook(
     OffsetRange log = sources.log();
     Headroom gap =
         Headroom.within(ResyncPolicy.allowedGap(sources), missed, ResyncPolicy.GAP_SETTING);
-    // The AOF may not have reached the offset yet, but it will.
+    // Check only the AOF's start. An offset beyond its end will soon be written.
     boolean isOnDisk = onDisk != null && log != null && offset >= log.start();
     Headroom disk = onDisk != null && isOnDisk ? onDisk.limitedBy(gap) : memory;
     String timeSetting = ResyncPolicy.RETENTION_TIME_SETTING;
@@ -80,7 +87,7 @@ record Outlook(
       disk = grace.limitedBy(gap);
       timeSetting = Grace.SETTING;
     }
-    // It can resume for as long as either source has its offset.
+    // The replica can resume for as long as the backlog or the AOF holds its offset.
     double seconds = Math.max(seconds(memory, bytesPerSecond), seconds(disk, bytesPerSecond));
     return new Outlook(
         decision.rule(),
@@ -91,7 +98,7 @@ record Outlook(
         disk.millisShare() < disk.bytesShare() ? timeSetting : disk.setting());
   }
 
-  /** The grace matters only to a replica that the ordinary limits put at risk. */
+  /** Whether ordinary retention is more than half used and the grace period would last longer. */
   private static boolean isLonger(Headroom grace, Headroom ordinary, double bytesPerSecond) {
     return Math.min(ordinary.bytesShare(), ordinary.millisShare()) < AT_RISK_SHARE
         && seconds(grace, bytesPerSecond) > seconds(ordinary, bytesPerSecond);

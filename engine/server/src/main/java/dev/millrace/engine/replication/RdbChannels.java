@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The master side of a full sync over two connections. The second connection carries the base while
- * the first carries the stream after it, so the master need not retain the writes made while the
- * base is sent and loaded. In Redis 8.0 (rdb channel), the master returns the first connection's
- * client ID, and the second connection sends it back:
+ * The master side of a full sync over two connections. The second connection carries the base
+ * snapshot while the first carries the later writes. The master thus need not retain those writes
+ * while the snapshot is sent and loaded. In Redis 8.0 (rdb channel), the master returns the first
+ * connection's client ID, and the second connection sends that ID back:
  *
  * <pre>
  *   first connection                       second connection
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  *   REPLCONF ACK     : online              closed by the replica
  * </pre>
  *
- * In Valkey 8.0 (dual channel), the master returns the second connection's ID, and the first
+ * <p>In Valkey 8.0 (dual channel), the master returns the second connection's ID, and the first
  * connection requests the stream itself:
  *
  * <pre>
@@ -40,24 +40,28 @@ import org.slf4j.LoggerFactory;
  *   REPLCONF ACK     : online              closed by the replica
  * </pre>
  *
- * A connection that requests only the base ({@code REPLCONF rdb-only 1}, as {@code redis-cli --rdb}
- * does) is treated as a second connection without a first.
+ * <p>An RDB-only client ({@code REPLCONF rdb-only 1}, such as {@code redis-cli --rdb}) is handled
+ * like a second connection that has no partner.
  *
- * <p>The base uses an ordinary transfer that stops after the base, and the stream uses an ordinary
- * sender that starts at the base's offset. A replica that loses its first connection may still have
- * the base and continue with PSYNC. One that loses the second retries and, if it supports resuming,
- * gets the rest of its base over a single connection.
+ * <p>The snapshot is sent by an ordinary transfer, which then stops. The stream is sent by an
+ * ordinary sender, which starts at the snapshot's offset. If the first connection is lost, the
+ * replica may still have the snapshot and continue with PSYNC. If the second connection is lost,
+ * the replica retries. A replica that supports resuming then gets the rest of the snapshot over a
+ * single connection.
  *
  * <p>Owned by: executor thread.
  */
 final class RdbChannels {
-  /** The line sent before the base, once its offset is known. */
+  /**
+   * Builds the reply that precedes the RDB, such as {@code +FULLRESYNC}, once the snapshot's offset
+   * is known.
+   */
   @FunctionalInterface
   interface Announcement {
-    /** No line, for a legacy SYNC. */
+    /** Sends nothing before the RDB, as legacy SYNC requires. */
     Announcement NONE = (offset, database) -> "";
 
-    /** The line, including its CRLF. */
+    /** Returns the reply line, including its CRLF. */
     String line(long offset, int database);
   }
 
@@ -140,10 +144,10 @@ final class RdbChannels {
   }
 
   /**
-   * Sends the base over the RDB connection. Also starts the stream on the main connection, unless
-   * the replica requests that itself.
+   * Sends the base snapshot over the RDB connection. For Redis replicas, also starts the stream on
+   * the main connection; Valkey replicas request the stream themselves.
    *
-   * @param rest the remainder of a base that the client is resuming; null for a whole base
+   * @param rest the remainder of an interrupted snapshot transfer; null to send a whole snapshot
    */
   void serve(
       Replica channel, ReplicaSender sender, Announcement announcement, @Nullable BaseFile rest) {
@@ -198,7 +202,7 @@ final class RdbChannels {
       if (main == null || stream == null || stream.isClosed()) {
         return;
       }
-      // The caller has already pinned the AOF at this offset (L4).
+      // The caller already retains the AOF from this offset (law L4).
       main.state(Replica.State.SEND_BASE_AND_STREAM);
       feeder.add(stream);
       stream.start(backlog.openReader(offset), offset);
@@ -249,9 +253,9 @@ final class RdbChannels {
         } else if (resync != null) {
           audit.lost(resync, sender.sentOffset());
         }
-        // The transfer is done, but keep a backup's connection open. It sends newlines until it has
-        // read everything, and a closed socket would respond with a TCP reset that discards the
-        // base's tail.
+        // Leave a backup client's connection open after the transfer. The client sends newlines
+        // until it has read everything. A closed socket would answer with a TCP reset, which
+        // discards the unread end of the RDB.
         if (!sent || !channel.resumesBases()) {
           Replication.close(channel);
         }
@@ -274,8 +278,8 @@ final class RdbChannels {
   }
 
   /**
-   * Whether an RDB-only connection is being sent its base. Such a client may disconnect before the
-   * sender reports completion, so success is determined by the sender, not by the disconnect.
+   * Whether the RDB is being sent to an RDB-only client. Such a client may disconnect before the
+   * sender reports completion, so its disconnect must not be recorded as a failure.
    */
   static boolean isSentDatasetAlone(Replica channel) {
     return channel.request() == Replica.Request.DATASET_ONLY
@@ -283,8 +287,9 @@ final class RdbChannels {
   }
 
   /**
-   * Closes the main connection if its RDB connection closes before the base is sent. Once sending
-   * has begun, only the replica knows whether it has the whole base, and it disconnects if not.
+   * Closes the main connection if its RDB connection closed before the RDB transfer began. After
+   * that point the replica decides, because only the replica knows whether it received the whole
+   * RDB.
    */
   void disconnected(Replica gone) {
     Replica main = gone.main();
@@ -295,8 +300,8 @@ final class RdbChannels {
   }
 
   /**
-   * Once a second: sends keepalives while a base is written, and times out replicas that never
-   * request it.
+   * Sends keepalives while a snapshot is being written, and times out replicas that never open
+   * their RDB connection. Called once a second.
    */
   void tick(long nowMillis, long timeoutMillis) {
     for (Replica channel : replicas.channels()) {

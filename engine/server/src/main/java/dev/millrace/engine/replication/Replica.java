@@ -20,13 +20,18 @@ public final class Replica {
   public enum State {
     /** Has not requested the stream yet. */
     HANDSHAKE("handshake"),
-    /** Asked to fetch the base over a second connection; the stream starts when it does. */
+    /**
+     * The replica was told to fetch the RDB over a second connection. Streaming waits for that
+     * request.
+     */
     WAIT_CHANNEL("wait_bgsave"),
     /** Waiting for a base to be written. */
     WAIT_BASE("wait_bgsave"),
     /** The base is being sent. */
     SEND_BASE("send_bulk"),
-    /** The base is being sent over the RDB connection, and the stream over this one. */
+    /**
+     * The RDB is being sent over the second connection, and the stream over the main connection.
+     */
     SEND_BASE_AND_STREAM("send_bulk_and_stream"),
     /** Receiving the stream, from the AOF or the backlog. */
     ONLINE("online");
@@ -43,14 +48,20 @@ public final class Replica {
     }
   }
 
-  /** The data that a connection has requested. Later constants take precedence. */
+  /**
+   * The data that a connection has requested. If it requests several kinds, the constant declared
+   * last wins.
+   */
   enum Request {
     DATASET_AND_STREAM,
-    /** {@code sync-less}: an empty dataset in place of a full sync. */
+    /** {@code REPLCONF sync-less}: the stream only. A full sync sends an empty RDB. */
     STREAM_ONLY,
-    /** {@code rdb-only}: a base, and no stream after it. */
+    /** {@code REPLCONF rdb-only}: the RDB only, without the stream. */
     DATASET_ONLY,
-    /** {@code rdb-channel}: the base for a replica that gets the stream on another connection. */
+    /**
+     * {@code REPLCONF rdb-channel}: the RDB for a replica that gets the stream on another
+     * connection.
+     */
     DATASET_FOR_ANOTHER;
 
     boolean hasStream() {
@@ -166,7 +177,7 @@ public final class Replica {
     return isServer() ? announced().text() : remoteAddress();
   }
 
-  /** Whether it could accept writes if promoted, according to its last ACK. */
+  /** Whether the replica could accept writes if promoted, according to its last ACK. */
   boolean isWritable() {
     return isWritable;
   }
@@ -196,7 +207,7 @@ public final class Replica {
     return request;
   }
 
-  /** Applies a REPLCONF option that sets or clears a request. */
+  /** Turns a REPLCONF option such as {@code rdb-only} on or off. */
   void request(Request option, boolean isOn) {
     if (isOn && option.compareTo(request) > 0) {
       request = option;
@@ -205,28 +216,31 @@ public final class Replica {
     }
   }
 
-  /** Notes the Valkey version that it announced. */
+  /** Records the Valkey version that the replica announced. */
   void valkeyVersion(String version) {
     valkeyFormat = version.matches("(9|[1-9][0-9]+)\\..*");
   }
 
-  /** Whether it runs Valkey 9 or later, which has its own RDB format. */
+  /** Whether the replica runs Valkey 9 or later, which has its own RDB format. */
   boolean readsValkeyFormat() {
     return valkeyFormat && !has(Capability.MILLRACE);
   }
 
-  /** Whether it is sent its base's identity for resuming. A base converted for Valkey has none. */
+  /**
+   * Whether the replica can resume an interrupted RDB transfer. An RDB converted to Valkey's format
+   * cannot be resumed.
+   */
   boolean resumesBases() {
     return has(Capability.RESUME_BASE) && !readsValkeyFormat();
   }
 
-  /** Whether it requested all keys, and is not the RDB connection of another client. */
+  /** Whether this connection requested all keys. False for a replica's second (RDB) connection. */
   boolean wantsWholeDataset() {
     return (request == Request.DATASET_AND_STREAM || request == Request.DATASET_ONLY)
         && wantedPart == Part.ALL;
   }
 
-  /** The part of a base that it holds from an earlier connection, or null. */
+  /** The partial snapshot that the replica kept from an interrupted full sync, or null. */
   @Nullable BasePart heldPart() {
     return heldPart;
   }
@@ -260,7 +274,7 @@ public final class Replica {
     return channel;
   }
 
-  /** False for a replica of the old SYNC, which never sends REPLCONF ACK. */
+  /** Whether the replica sends REPLCONF ACK. False if it connected with legacy SYNC. */
   public boolean acknowledges() {
     return acknowledges;
   }
@@ -300,7 +314,7 @@ public final class Replica {
     }
   }
 
-  /** Whether it has acknowledged an offset on this connection. */
+  /** Whether the replica has acknowledged an offset on this connection. */
   boolean isPositionKnown() {
     return isPositionKnown;
   }
@@ -310,12 +324,15 @@ public final class Replica {
     followedId = id;
   }
 
-  /** Whether it is a server. Backup tools and slot imports announce no port. */
+  /** Whether the peer is a real replica server. Backup tools and slot imports announce no port. */
   public boolean isServer() {
     return listeningPort > 0 && listeningPort <= PORT_MAX;
   }
 
-  /** Marks this connection as apparently replaced by a newer one. Another ACK here undoes that. */
+  /**
+   * Marks this connection as stale, because the replica seems to have reconnected. A later ACK on
+   * this connection clears the mark.
+   */
   void superseded() {
     isPositionKnown = false;
   }
@@ -371,7 +388,7 @@ public final class Replica {
     return sender;
   }
 
-  /** The audit entry of its resync; null before PSYNC or SYNC. */
+  /** The audit entry for this replica's resync; null before PSYNC or SYNC. */
   ResyncAudit.@Nullable Entry resync() {
     return resync;
   }
@@ -380,7 +397,10 @@ public final class Replica {
     this.resync = value;
   }
 
-  /** The current source of its stream for INFO: backlog, log (the AOF), or none before a sync. */
+  /**
+   * Where the replica's stream is read from, for INFO: "backlog", "log" (the AOF), or "none" before
+   * a sync.
+   */
   public String source() {
     ReplicaSender from = sender;
     return from == null ? "none" : from.isFedFromMemory() ? "backlog" : "log";

@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers the AOF positions to retain for connected replicas and for replicas in their {@link
- * Grace} period. Backups and slot imports count as replicas here.
+ * Tells the AOF which offsets to retain for replicas, both connected and in their {@link Grace}
+ * period. Backups and slot imports count as replicas here.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,7 +29,10 @@ final class ReplicaClaims {
     this.graceMillis = graceMillis;
   }
 
-  /** Restores the previous run's claims on bases. Call before the first update. */
+  /**
+   * Restores which base snapshots were retained for replicas before the restart. Call before the
+   * first {@link #update}.
+   */
   void restore(long nowMillis) {
     SegmentedLog open = log.log();
     if (open != null) {
@@ -43,7 +46,7 @@ final class ReplicaClaims {
     bases.restartGraces(nowMillis);
   }
 
-  /** Updates the claims from the replicas' current positions. */
+  /** Updates AOF retention from the replicas' current offsets. */
   void update(long nowMillis) {
     replicas.absent().endGraces(nowMillis, graceMillis.getAsLong());
     SegmentedLog open = log.log();
@@ -59,7 +62,8 @@ final class ReplicaClaims {
       if (position != null) {
         claims.add(Claim.connectedAt(position.neededOffset()));
       } else if (replica.sentOffset() != Long.MAX_VALUE) {
-        // It has acknowledged nothing yet, and a sender that reads from memory has no pin.
+        // Without an ACK yet, retain from the sent offset. Sending from the backlog does not itself
+        // retain the AOF.
         claims.add(Claim.connectedAt(replica.sentOffset()));
       }
     }
@@ -67,7 +71,10 @@ final class ReplicaClaims {
     open.claim(claims);
   }
 
-  /** An absent replica's headroom within its grace period; null if it has no grace period. */
+  /**
+   * How many more bytes and how much more time a disconnected replica's grace period covers; null
+   * if it has no grace period.
+   */
   @Nullable Headroom graceOf(AbsentReplica replica, long end, long nowMillis) {
     SegmentedLog open = log.log();
     for (Grace grace : replicas.absent().graces()) {

@@ -13,9 +13,9 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two ways in which the replication stream reaches replicas: from the backlog, driven by the
- * feeder, and from the AOF, by transfer threads. Every sender is made here, so that it can switch
- * between the two and all count their bytes in one place.
+ * Creates every {@link ReplicaSender} and holds what the senders share: the backlog with its {@link
+ * Feeder}, the AOF with its transfer threads, and the byte counters. A sender can thus switch
+ * between the backlog and the AOF.
  *
  * <p>Immutable; any thread.
  */
@@ -28,7 +28,7 @@ final class ReplicaFeeds {
   private final long windowBytes;
   private final ReplicationCounters counters = new ReplicationCounters();
 
-  /** Feeds from a backlog and an AOF that hold the same stream. */
+  /** The backlog and the AOF must hold the same replication stream. */
   ReplicaFeeds(
       Backlog backlog,
       Feeder feeder,
@@ -36,7 +36,7 @@ final class ReplicaFeeds {
       TransferThreads threads,
       CommitOffset commit,
       StreamBounds bounds) {
-    // Capped by the capacity of a FrameRing.
+    // Cap the unsent bytes per connection at what a FrameRing can hold.
     this.windowBytes = Math.min(bounds.replicaWindowBytes(), Connection.WRITABLE_BYTES);
     this.commit = commit;
     this.backlog = backlog;
@@ -48,9 +48,9 @@ final class ReplicaFeeds {
   /**
    * Creates an unstarted sender for one connection.
    *
-   * @param compression null for a plain link
-   * @param isSynchronous whether commits wait for this replica. Only such replicas are sent
-   *     uncommitted writes, which others would have to discard after a failover
+   * @param compression null for an uncompressed link
+   * @param isSynchronous whether commits wait for this replica. Asynchronous replicas get only
+   *     committed writes, because a failover may discard uncommitted ones.
    */
   ReplicaSender senderTo(
       Connection connection,

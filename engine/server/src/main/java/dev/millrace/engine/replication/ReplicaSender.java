@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the stream to one replica from the cheapest source: backlog blocks while the replica keeps
- * up, and segment files while it lags.
+ * Sends the replication stream to one replica from the cheapest source: backlog blocks while the
+ * replica keeps up, and AOF segment files while it lags.
  *
  * <pre>
  *   start ──► files (transfer thread, sendfile) ──► memory (blocks, by the event loop) ──┐
@@ -31,16 +31,17 @@ import org.slf4j.LoggerFactory;
  *                     └────────── the next block was trimmed: it fell behind ◄───────────┘
  * </pre>
  *
- * <p>At any time, either the pump, which passes blocks to the connection, or a transfer that has
- * taken the socket owns the sending side and the next offset. Nothing is buffered per replica (L7):
- * it only references the blocks passed to the connection, at most {@link
- * Connection#WRITABLE_BYTES}, and its reader's current block.
+ * <p>The send loop ("pump") passes backlog blocks to the connection. A file transfer instead takes
+ * over the socket. Only one of the two runs at a time, and owns the next offset. Nothing is
+ * buffered per replica (law L7). The sender only references its current block and the blocks queued
+ * on the connection, which are limited to {@link Connection#WRITABLE_BYTES}.
  *
- * <p>A compressed link is pumped by a compression thread, so that the executor, the journal and the
- * event loops never compress. Its frames wait in a {@link FrameRing} instead of the blocks.
+ * <p>On a compressed link the pump runs on a compression thread, so that the executor, the journal
+ * and the event loops never compress. The connection then queues frames from a {@link FrameRing}
+ * instead of blocks.
  *
- * <p>Owned by: the pumping or transferring thread, one at a time; {@link #close} and {@link
- * #streamGrew} any thread.
+ * <p>Owned by: the pumping or transferring thread, one at a time; any thread may call {@link
+ * #close} and {@link #streamGrew}.
  */
 final class ReplicaSender implements TransferTarget, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaSender.class);
@@ -49,8 +50,8 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /** Notified of a sender's progress, on any thread. */
   interface Listener {
     /**
-     * The base transfer has ended. If {@code sent}, the stream follows unless {@link
-     * #endsWithBase}; otherwise the replica disconnected or the file could not be read.
+     * Called when the RDB transfer ends. {@code sent} is false if the replica disconnected or the
+     * file could not be read. After a success the stream follows, unless {@link #endsWithBase}.
      */
     void baseEnded(ReplicaSender sender, boolean sent);
 
@@ -68,8 +69,8 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private final Listener listener;
   private final LongUnaryOperator shownUpTo;
 
-  // Pending pump rounds. The thread that raises this from 0 pumps until it is 0 again, which
-  // serializes pumping without a lock.
+  // The number of pending pump() requests. The thread that raises the count from 0 keeps sending
+  // until it is 0 again, so only one thread sends, without a lock.
   private final AtomicInteger rounds = new AtomicInteger();
 
   private volatile boolean fromMemory;
@@ -80,7 +81,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private volatile boolean valkeyFormat;
   private volatile @Nullable Connection first;
 
-  // Accessed only by the pump.
+  // Accessed only by the thread that is running the send loop, pump().
   private @Nullable BacklogReader reader;
   private @Nullable FrameRing frames;
   private boolean waitsForSocket;
@@ -88,7 +89,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /**
    * Creates a sender for one connection.
    *
-   * @param shownUpTo maps the stream's end to the offset that may be sent now; any thread
+   * @param shownUpTo caps an offset at the limit that may be sent now; called by any thread
    */
   ReplicaSender(
       Connection connection,
@@ -109,7 +110,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     return sentOffset;
   }
 
-  /** Null for a plain link. Any thread. */
+  /** The link's compression state; null if the link is uncompressed. Any thread. */
   @Override
   public @Nullable LinkCompression compression() {
     return compression;
@@ -121,7 +122,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     return compression != null && compression.baseFormat() != LinkCompression.BaseFormat.PLAIN;
   }
 
-  /** The replica has sent an ACK. Executor. */
+  /** Records that the replica has sent an ACK. Executor thread. */
   void acknowledged() {
     hasAcknowledged = true;
   }
@@ -136,7 +137,10 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     return fromMemory;
   }
 
-  /** Sends a line such as {@code +CONTINUE …} ahead of any data started later. Executor. */
+  /**
+   * Sends a reply line such as {@code +CONTINUE …}. It precedes any RDB or stream that is started
+   * later. Executor thread.
+   */
   void line(String text) {
     bytes(text.getBytes(StandardCharsets.US_ASCII));
   }
@@ -170,7 +174,10 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     handToTransfer(null, offset);
   }
 
-  /** Starts sending from the backlog at the reader's offset. Executor, or a finishing transfer. */
+  /**
+   * Starts sending from the backlog at the reader's offset. Called by the executor, or by a
+   * transfer thread that has caught up.
+   */
   void follow(BacklogReader from) {
     sentOffset = from.offset();
     reader = from;
@@ -183,7 +190,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     valkeyFormat = to.readsValkeyFormat();
     sentOffset = base.offset();
     if (!valkeyFormat && !compressesBase()) {
-      // For Valkey, the transfer sends the length after converting the base.
+      // Send the RDB length now. For Valkey, the transfer sends it later, after converting the RDB.
       line("$" + base.bytesToSend() + "\r\n");
     }
     handToTransfer(base, base.offset());
@@ -196,39 +203,42 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Sets the main connection of this RDB connection. A loading replica sends its keepalives there.
-   * Executor.
+   * Links this RDB connection to the replica's main connection, on which a loading replica sends
+   * its keepalives. Executor thread.
    */
   void isSecondTo(@Nullable Connection other) {
     first = other;
   }
 
-  /** The bytes received from the replica on both connections. Any thread. */
+  /** The bytes received from the replica, on its main and RDB connections together. Any thread. */
   @Override
   public long bytesHeard() {
     Connection other = first;
     return connection.bytesRead() + (other == null ? 0 : other.bytesRead());
   }
 
-  /** Whether the base goes through {@code ValkeyBase}. */
+  /** Whether the RDB must be converted to Valkey's format by {@code ValkeyBase}. */
   @Override
   public boolean readsValkeyFormat() {
     return valkeyFormat;
   }
 
-  /** The offset up to which the commit rule allows sending. Any thread. */
+  /** The highest offset that this replica may be sent, given what is committed. Any thread. */
   @Override
   public long shownUpTo() {
     return shownUpTo.applyAsLong(Long.MAX_VALUE);
   }
 
-  /** Whether nothing follows the base. */
+  /** Whether this connection carries only the RDB, without the stream. */
   @Override
   public boolean endsWithBase() {
     return onlyBase;
   }
 
-  /** The stream has grown. Any thread; costs one volatile read when this is not fed from memory. */
+  /**
+   * Sends newly appended stream data. Any thread. While the replica is served from files, this
+   * costs only one volatile read.
+   */
   void streamGrew() {
     if (fromMemory) {
       pump();
@@ -236,14 +246,14 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Fails a link that is blocked on its socket while the data it needs next is deleted. Otherwise
-   * it would notice only when the replica reads again; a transfer notices through its pin.
-   * Executor.
+   * Disconnects a stalled replica if neither the backlog nor the AOF still has its next bytes. A
+   * sender blocked on its socket would otherwise notice only when the replica reads again. File
+   * transfers detect this through their {@link Pin}. Executor thread.
    */
   void failIfOvertaken() {
     SegmentedLog log = feeds.log().log();
     long offset = sentOffset;
-    // The reader's current block is still retained.
+    // Look one block ahead, because the reader keeps its current backlog block alive.
     long needed = offset + feeds.backlog().blockBytes();
     if (fromMemory
         && log != null
@@ -267,7 +277,10 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     } while (done != 0);
   }
 
-  /** Runs one round per task, so that a busy link cannot monopolize a thread. */
+  /**
+   * Runs one send pass and queues any further pass as a new task, so that a busy link cannot
+   * monopolize a compression thread.
+   */
   private void pumpCompressed(int done) {
     int more = pumpRound(done);
     if (more != 0) {
@@ -275,7 +288,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     }
   }
 
-  /** Runs one round; returns the number of rounds requested meanwhile. */
+  /** Runs one send pass over the backlog. Returns the number of passes requested meanwhile. */
   private int pumpRound(int done) {
     BacklogReader from = reader;
     if (closed && from != null) {
@@ -312,13 +325,14 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
           connection.remoteAddress());
       handToTransfer(null, sentOffset);
     } else if (!connection.isBelow(feeds.windowBytes()) && !waitsForSocket && connection.isOpen()) {
-      // A closed connection calls back at once, and its event loop would pump for ever.
+      // Wait only if the connection is open. A closed connection calls back at once, which would
+      // loop forever.
       waitsForSocket = true;
       connection.whenBelow(feeds.windowBytes() / 2, this::onWritable);
     }
   }
 
-  /** False if the link has failed. */
+  /** Compresses and sends one chunk of the backlog. Returns false if that failed the link. */
   private boolean writeFrame(BlockSlice slice, LinkCompression link) {
     try (slice) {
       if (frames == null) {
@@ -348,7 +362,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   private void handToTransfer(@Nullable BaseFile base, long offset) {
-    // L3: retain everything from this offset until the transfer has its own pin.
+    // Retain the AOF from this offset until the transfer takes over (law L3).
     SegmentedLog open = feeds.log().log();
     Pin pin = base != null ? base.pin() : open == null ? null : open.pinForReader(offset);
     if (open == null || pin == null) {

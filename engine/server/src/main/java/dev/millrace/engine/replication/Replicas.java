@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Replicas {
-  // A replica acknowledges once a second.
+  // A connection this long without an ACK is presumed dead. Replicas acknowledge once a second.
   private static final long SILENT_MILLIS = 3000;
 
   private final AbsentReplicas absent = new AbsentReplicas();
@@ -39,10 +39,10 @@ public final class Replicas {
   }
 
   /**
-   * Removes a reconnecting replica from the absent list, matching by address or else by position.
-   * Call before it is attached.
+   * Removes a reconnecting replica from the list of disconnected replicas. Matches by address, or
+   * else by PSYNC position. Call before {@link #attach}.
    *
-   * @param askedId null if it has no position of its own
+   * @param askedId the requested replication ID; null if the replica has no earlier position
    */
   void returns(Replica replica, @Nullable ReplicationId askedId, long askedOffset, long nowMillis) {
     if (!replica.isServer() && askedId != null) {
@@ -56,7 +56,7 @@ public final class Replicas {
         || absent.forgetMoved(address, askedId, askedOffset)) {
       return;
     }
-    // It may have reconnected from a new address before its old connection timed out.
+    // The replica may have reconnected from a new address before its old connection timed out.
     for (Replica former : attached) {
       AbsentReplica position = former.position();
       if (position != null
@@ -73,7 +73,10 @@ public final class Replicas {
     return absent;
   }
 
-  /** The positions of the attached replica servers that could resume. */
+  /**
+   * The positions from which the attached replicas could partially resync. Excludes tools such as
+   * backups.
+   */
   List<AbsentReplica> positions() {
     List<AbsentReplica> positions = new ArrayList<>();
     for (Replica replica : attached) {

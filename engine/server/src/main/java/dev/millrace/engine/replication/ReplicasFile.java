@@ -33,7 +33,8 @@ final class ReplicasFile {
   /**
    * The file's content.
    *
-   * @param ofMaster whether this server was a master when these replicas followed it
+   * @param ofMaster whether this server was a master, not an intermediate replica, when the listed
+   *     replicas were connected
    */
   record Content(boolean ofMaster, List<AbsentReplica> replicas) {}
 

@@ -14,11 +14,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the {@link ReplicasFile} up to date on a background thread. Connected replicas are listed
- * too, because they become absent if this server crashes. Connects and disconnects are written
- * immediately, and progress once a second.
+ * too, because a crash of this server would disconnect them. Connects and disconnects are written
+ * immediately, and offset changes once a second.
  *
- * <p>Owned by: executor thread; {@link #read} before it starts, {@link #close} after it has
- * stopped.
+ * <p>Owned by: executor thread. {@link #read} runs before the executor starts, and {@link #close}
+ * after it has stopped.
  */
 final class ReplicasOnDisk {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicasOnDisk.class);
@@ -31,7 +31,8 @@ final class ReplicasOnDisk {
 
   private boolean ofMaster;
   private List<AbsentReplica> absent = List.of();
-  // Timestamps are zeroed, so that they alone do not trigger a write.
+  // The connected replicas, with zeroed timestamps so that a new timestamp alone does not trigger a
+  // write.
   private List<AbsentReplica> connected = List.of();
   private long changedMillis;
   private boolean isFailing;
@@ -72,7 +73,10 @@ final class ReplicasOnDisk {
     writer.writeIfDue();
   }
 
-  /** Writes the last {@link #update}, and calls back later with null or the error. */
+  /**
+   * Writes the state of the last {@link #update}. Calls back later with the error, or with null on
+   * success.
+   */
   void save(Consumer<@Nullable String> then) {
     writer.save(writer.changed(), then);
   }

@@ -56,7 +56,7 @@ public final class Replication implements Periodic {
   private long lastPingMillis;
   private final Cooldown second = new Cooldown(SECOND_MILLIS);
 
-  /** A master whose replication IDs are those of {@code position}. */
+  /** Creates the replication state, taking the replication IDs from {@code position}. */
   Replication(
       ReplicationStream stream,
       ReplicaFeeds feeds,
@@ -135,8 +135,9 @@ public final class Replication implements Periodic {
   }
 
   /**
-   * Asks the journal to record a resync. Skipped while the journal waits for disk space, because a
-   * retrying replica's events would fill the stream ring and stall all commands.
+   * Asks the journal thread to record a resync in the AOF's metadata ledger. Skipped while the disk
+   * is full: a retrying replica would otherwise fill the journal's event ring and stall all
+   * commands.
    */
   void noteInLedger(Object note) {
     if (!feeds.log().state().isWaiting() && stream.takesControl()) {
@@ -164,12 +165,15 @@ public final class Replication implements Periodic {
     return commit().limit(end);
   }
 
-  /** The end of the last command in the stream that is not a PING or GETACK of this server. */
+  /** The replication offset, excluding this server's trailing PINGs and GETACKs. */
   public long changesEnd() {
     return stream.changesEnd();
   }
 
-  /** Sends replicas a PING with an argument; false if the stream must not grow now. */
+  /**
+   * Sends replicas a PING with an argument. Returns false without sending if writes are paused or
+   * the stream has no room.
+   */
   public boolean ping(byte[] argument) {
     if (clients.pauses().holdsWrites() || !stream.hasRoom()) {
       return false;
@@ -188,12 +192,17 @@ public final class Replication implements Periodic {
     consensus = plugin;
   }
 
-  /** Whether the stream may grow, because the journal and replicas are keeping up (L7). */
+  /**
+   * Whether more may be appended to the stream. False while its consumers are too far behind (law
+   * L7).
+   */
   public boolean hasRoom() {
     return stream.hasRoom();
   }
 
-  /** The offset that a restart would recover from this disk; -1 if it would load no AOF. */
+  /**
+   * The offset that a restart would recover from the local AOF; -1 if a restart would load no AOF.
+   */
   public long durableOffset() {
     return keptLog.durableOffset();
   }
@@ -220,13 +229,13 @@ public final class Replication implements Periodic {
     return audit;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counters, for CONFIG RESETSTAT. */
   public void resetStatistics() {
     resyncs.resetStatistics();
     feeds.counters().reset();
   }
 
-  /** The replicas' retention claims on the AOF. */
+  /** Tracks which parts of the AOF are retained for replicas. */
   ReplicaClaims claims() {
     return claims;
   }
@@ -335,7 +344,8 @@ public final class Replication implements Periodic {
     }
     if (isFirst) {
       unloadedBases.loaded(replica, offset);
-      // A stale claim only retains extra data, but a missing one cannot wait for the next tick.
+      // Retain the AOF for this replica at once. Later ACKs can wait for the next tick, because a
+      // late update only retains extra data.
       claims.update(nowMillis);
     }
     reached(replica, offset);
@@ -348,7 +358,10 @@ public final class Replication implements Periodic {
     return waits;
   }
 
-  /** Handles a client disconnect. For a replica, stops its transfer and releases its pins. */
+  /**
+   * Handles a client disconnect. For a replica, stops its transfer and releases the AOF files that
+   * the transfer held.
+   */
   public void disconnected(Client client) {
     if (client.replica() instanceof Replica replica) {
       long nowMillis = clockMillis.getAsLong();
@@ -366,7 +379,10 @@ public final class Replication implements Periodic {
     }
   }
 
-  /** Requests ACKs if a client has started waiting for them. Call between units. */
+  /**
+   * Requests replica ACKs if a client has just entered WAIT or WAITAOF. Call between commands,
+   * outside a transaction.
+   */
   public void endOfRound() {
     waits.logMayHaveAdvanced();
     if (waits.haveBegun() && !replicas.isEmpty()) {
@@ -387,8 +403,8 @@ public final class Replication implements Periodic {
       lastPingMillis = nowMillis;
       return;
     }
-    // Compare elapsed time, because the period may have changed or the clock jumped back. Skip
-    // PINGs while writes are paused, so that a FAILOVER target can catch up.
+    // Use the elapsed time instead of a deadline, because the PING period may change or the clock
+    // may jump back. Skip PINGs while writes are paused, so that a FAILOVER target can catch up.
     long silentMillis = Math.abs(nowMillis - lastPingMillis);
     if (silentMillis >= settings.pingPeriodSeconds() * SECOND_MILLIS
         && !clients.pauses().holdsWrites()) {

@@ -222,8 +222,8 @@ public final class ReplicationCommands implements CommandGroup {
       throw CommandError.SYNTAX;
     }
     if (call.argc() > 1 && call.is(1, GETACK)) {
-      // Only a replica responds. GETACK is ignored on a master and during AOF replay, where every
-      // WAIT has left one.
+      // Only a replica responds to GETACK. A master ignores it. So does AOF replay, which meets the
+      // GETACKs that WAIT wrote.
       role.acknowledge();
       return;
     }
@@ -263,7 +263,7 @@ public final class ReplicationCommands implements CommandGroup {
       } else if (call.is(i, RDB_ONLY)) {
         replica.request(Replica.Request.DATASET_ONLY, call.longArgument(i + 1) != 0);
       } else if (call.is(i, ACK)) {
-        // Never answered: the peer does not read replies once it follows the stream.
+        // Send no reply to an ACK: a streaming replica does not read replies.
         boolean saysDurable = i + 3 < call.argc() && call.is(i + 2, FACK);
         long durable = saysDurable ? call.longArgument(i + 3) : -1;
         replica.writable(

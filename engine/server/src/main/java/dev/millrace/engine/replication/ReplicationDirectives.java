@@ -32,7 +32,10 @@ public record ReplicationDirectives(ReplicationSettings directives, PersistenceS
     return directives.compressesLinks();
   }
 
-  /** Capped at {@code aof-retention-time}, which the grace period would otherwise override. */
+  /**
+   * Returns {@code aof-retention-grace}, capped so that it never retains data longer than {@code
+   * aof-retention-time}.
+   */
   @Override
   public long graceMillis() {
     long grace = persistence.aofRetentionGrace.value();

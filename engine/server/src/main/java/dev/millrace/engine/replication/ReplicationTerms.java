@@ -5,13 +5,16 @@ public interface ReplicationTerms {
   /** Seconds between two PINGs in the stream. */
   int pingPeriodSeconds();
 
-  /** The largest gap served from the AOF, as a percentage of the newest base; 0 for no limit. */
+  /**
+   * The largest partial resync to serve from the AOF, as a percentage of the newest base snapshot's
+   * size; 0 for no limit.
+   */
   int maxGapPercent();
 
   /** Seconds of silence after which a replica's link is closed. */
   int timeoutSeconds();
 
-  /** For how long the position of a disconnected replica is kept beyond the retention limits. */
+  /** How long the AOF is retained for a disconnected replica, even beyond the retention limits. */
   long graceMillis();
 
   /** Whether capable replicas get the base and the stream over separate connections. */

@@ -12,16 +12,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The most recent resync decisions, including those of earlier runs from the ledger, with their
- * outcomes: the bytes sent, and the time until the replica acknowledged the offset that was current
- * at its request.
+ * Keeps the most recent resync decisions, including those persisted before a restart. Each entry
+ * records the bytes sent and the duration. A resync ends when the replica acknowledges the offset
+ * that the master had at the time of the request.
  *
- * <p>Owned by: executor thread; {@link #remember} the thread that starts the server.
+ * <p>Owned by: executor thread; {@link #remember} runs on the thread that starts the server.
  */
 public final class ResyncAudit {
   private static final int KEPT = 128;
 
-  /** One decision. */
+  /** One resync decision and its outcome. */
   public static final class Entry {
     private final long millis;
     private final ResyncDecision decision;
@@ -39,7 +39,7 @@ public final class ResyncAudit {
       this.start = decision.askedStart();
     }
 
-    /** When it was decided, in milliseconds since the epoch. */
+    /** The time of the decision, in Unix milliseconds. */
     public long millis() {
       return millis;
     }
@@ -48,12 +48,15 @@ public final class ResyncAudit {
       return decision;
     }
 
-    /** The outcome; null while in progress, or if an earlier run did not record it. */
+    /**
+     * The outcome. Null while the resync is in progress, or if the server restarted before
+     * recording it.
+     */
     public @Nullable ResyncEnd end() {
       return end;
     }
 
-    /** Whether it is still under way. */
+    /** Whether the resync is still in progress. */
     public boolean isUnderWay() {
       return end == null && startedNanos != 0;
     }
@@ -98,13 +101,13 @@ public final class ResyncAudit {
     if (entries.size() == KEPT) {
       entries.remove();
     }
-    // Never 0, which marks an entry from an earlier run.
+    // Keep the start time nonzero, because 0 marks an entry from before a restart.
     Entry entry = new Entry(nowMillis, decision, nanoClock.getAsLong() | 1, target);
     entries.add(entry);
     return entry;
   }
 
-  /** The replica has acknowledged the stream up to that offset. */
+  /** Records a replica's ACK, and completes the entry once the target offset is reached. */
   void reached(Entry entry, long offset) {
     if (entry.end == null && offset >= entry.target) {
       end(entry, offset, true);

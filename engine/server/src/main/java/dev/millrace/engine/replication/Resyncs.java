@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers PSYNC and SYNC: by a partial resync from memory or from the AOF, or by a full sync over
- * one or two connections. {@link ResyncPolicy} chooses; this class gathers the facts for it,
- * records and counts the decision, and starts the replica's sender at the matching offset.
+ * Answers PSYNC and SYNC. A partial resync is served from the backlog or the AOF, and a full sync
+ * over one or two connections. {@link ResyncPolicy} makes the decision. This class supplies the
+ * policy's inputs, records and counts the decision, and starts the replica's sender.
  *
  * <p>Owned by: executor thread.
  */
@@ -125,7 +125,8 @@ final class Resyncs {
     Replica replica = psync.replica();
     ResyncDecision decision =
         decide(psync.connection(), psync.id(), psync.start(), betweenCommands);
-    // With a second connection, the position is that of the base which is being sent there.
+    // In a dual-channel sync, PSYNC names the new snapshot's position, which cannot identify a
+    // returning replica.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
     master.replicas().returns(replica, followed, psync.start(), psync.nowMillis());
     if (decision.outcome() == ResyncDecision.Outcome.FULL) {
@@ -141,7 +142,8 @@ final class Resyncs {
       partialErrorCount++;
     }
     if (usesValkeyDualChannel(replica)) {
-      // The decision is recorded when the second connection asks for the dataset.
+      // The resync decision is recorded later, when the replica's RDB connection requests the
+      // dataset.
       replica.client().reply().simple("DUALCHANNELSYNC");
       return;
     }
@@ -149,7 +151,8 @@ final class Resyncs {
     note(replica, answer.decision(), psync.nowMillis());
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
     if (answer.rest() != null) {
-      // One connection suffices, because the AOF has already had to retain the stream.
+      // Resume the snapshot over one connection. A second connection would gain nothing, because
+      // the AOF already retains the later writes.
       fullSync(replica, sender, true, answer.rest());
     } else if (replica.request() == Replica.Request.STREAM_ONLY) {
       streamOnly(replica, sender, psync.nowMillis());
@@ -176,7 +179,7 @@ final class Resyncs {
       replica.state(Replica.State.ONLINE);
       master.acknowledged(replica, start, -1, psync.nowMillis());
     } else {
-      // Part of the full sync whose base goes over the second connection.
+      // Not a real partial resync: this PSYNC belongs to a dual-channel full sync.
       replica.state(Replica.State.SEND_BASE_AND_STREAM);
     }
     feeds.feeder().add(sender);

@@ -41,15 +41,16 @@ public interface Role {
   void promote();
 
   /**
-   * Makes this master's dataset the start of an unrelated replication history, in a new AOF. Until
-   * that is in place, writers wait and {@link #mayBePromoted} is false.
+   * Starts a new, unrelated replication history from this master's dataset, in a new AOF. Until the
+   * new AOF is ready, writes wait and {@link #mayBePromoted} is false.
    */
   void startNewHistory();
 
   /**
-   * Keeps this replica's data if its master restarts empty, so that a Sentinel can fail over.
+   * Makes this replica keep its data if its master restarts empty, so that a Sentinel can fail
+   * over.
    *
-   * @param sentinel the Sentinel's client; the protection applies while it is connected
+   * @param sentinel the Sentinel's client; the protection lasts while the Sentinel is connected
    * @param millis how long to wait for the failover
    */
   void keepData(Client sentinel, long millis);

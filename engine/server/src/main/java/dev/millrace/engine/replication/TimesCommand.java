@@ -14,7 +14,8 @@ import java.util.List;
 
 /**
  * {@code MILLRACE TIMES offset}: lists the write times of the replication stream from that offset
- * on. Backups use it to record the master's times instead of their own.
+ * on. Backups use it to record when the master made each write, instead of when the backup received
+ * it.
  *
  * <p>Runs on: executor thread.
  */

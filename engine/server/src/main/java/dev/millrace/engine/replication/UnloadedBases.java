@@ -12,13 +12,14 @@ import java.util.Objects;
 import java.util.function.LongSupplier;
 
 /**
- * The bases that were announced to replicas and are not loaded yet. Each is claimed while its
- * replica is connected, and for {@code aof-retention-grace} after the link has ended.
+ * Tracks the base snapshots that replicas have begun to receive but have not loaded yet. Each
+ * snapshot is retained while its replica is connected, and for {@code aof-retention-grace} after a
+ * disconnect.
  *
  * <p>Owned by: executor thread.
  */
 final class UnloadedBases {
-  /** L7: beyond this many, the oldest grace ends. */
+  /** The maximum number of grace periods (law L7). Adding another ends the oldest. */
   private static final int GRACES_MAX = 64;
 
   private record BaseGrace(BaseClaim claim, long sinceMillis) {}
@@ -33,35 +34,50 @@ final class UnloadedBases {
     this.streamEnd = streamEnd;
   }
 
-  /** Servers whose hashes collide share a claim, which at worst costs one of them a new base. */
+  /**
+   * Identifies a replica by the hash of its address. At worst, a collision makes one replica
+   * download a new snapshot.
+   */
   private static int holder(Replica replica) {
     return replica.announced().text().hashCode();
   }
 
-  /** Gives a grace to the claims that the last process left. */
+  /** Starts a grace period for each snapshot that was retained for a replica before the restart. */
   void restore(List<BaseClaim> left, long nowMillis) {
     left.forEach(claim -> grant(claim.holder(), claim.offset(), nowMillis));
   }
 
-  /** No replica could return while the dataset was loading, so the graces count from now. */
+  /**
+   * Restarts all grace periods after loading, because no replica can reconnect while the dataset
+   * loads.
+   */
   void restartGraces(long nowMillis) {
     graces.replaceAll(grace -> new BaseGrace(grace.claim(), nowMillis));
   }
 
-  /** The replica is sent the base at this offset, in place of any that it was sent before. */
+  /**
+   * Records that the snapshot at this offset is being sent to the replica. Any earlier snapshot is
+   * no longer retained for that replica.
+   */
   void announced(Replica replica, long offset) {
     BasePart held = replica.heldPart();
     endGrace(replica, held == null ? offset : held.base().offset());
     offsetsBeingSent.put(replica, offset);
   }
 
-  /** The replica has a dataset that stands at this offset or later. */
+  /**
+   * Stops retaining the replica's snapshot, because the replica now has the dataset at this offset
+   * or later.
+   */
   void loaded(Replica replica, long offset) {
     offsetsBeingSent.remove(replica);
     endGrace(replica, offset);
   }
 
-  /** Backups announce no port, so those of one host differ only by their offsets. */
+  /**
+   * Ends a replica's grace period. Backup clients are also matched by offset, because they announce
+   * no port and may share a host.
+   */
   private void endGrace(Replica replica, long offset) {
     int holder = holder(replica);
     graces.removeIf(grace ->
@@ -77,7 +93,10 @@ final class UnloadedBases {
     graces.add(new BaseGrace(new BaseClaim(holder, stream), nowMillis));
   }
 
-  /** Begins and ends graces as due, and returns what is to be claimed of the bases that exist. */
+  /**
+   * Starts and expires grace periods. Returns a {@link BaseClaim} for each existing snapshot that
+   * must be retained.
+   */
   List<BaseClaim> update(List<BaseInfo> bases, long nowMillis, long graceMillis) {
     List<BaseClaim> claims = new ArrayList<>();
     for (Replica replica : List.copyOf(offsetsBeingSent.keySet())) {
@@ -92,7 +111,7 @@ final class UnloadedBases {
         grant(holder(replica), offset, nowMillis);
       }
     }
-    // By the absolute value, because the clock may have been set back.
+    // Use the absolute difference, because the clock may have been set back.
     graces.removeIf(grace -> Math.abs(nowMillis - grace.sinceMillis()) >= graceMillis);
     graces.forEach(grace -> claims.add(grace.claim()));
     claims.removeIf(claim -> bases.stream().noneMatch(base -> base.offset() == claim.offset()));

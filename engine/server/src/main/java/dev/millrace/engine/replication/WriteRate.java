@@ -1,9 +1,9 @@
 package dev.millrace.engine.replication;
 
 /**
- * The growth rate of the replication stream or of a replica's lag; negate the samples to measure
- * shrinkage. It is the higher of the five-second and one-minute averages, so that a burst counts
- * immediately and a short pause does not.
+ * Measures how fast the replication offset or a replica's lag grows. To measure shrinkage, negate
+ * the samples. The rate is the higher of the five-second and one-minute averages, so it rises
+ * quickly in a burst and ignores a short pause.
  *
  * <p>Owned by: executor thread.
  */

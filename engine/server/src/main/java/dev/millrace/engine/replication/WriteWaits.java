@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The clients blocked until their writes are applied by replicas (WAIT), or fsynced locally or on
- * replicas (WAITAOF).
+ * Tracks the clients blocked in WAIT and WAITAOF. WAIT ends when replicas have applied the client's
+ * writes, and WAITAOF when the writes are fsynced.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +33,7 @@ final class WriteWaits {
     this.clients = clients;
   }
 
-  /** One blocked client's condition. */
+  /** The condition that one blocked client is waiting for. */
   private abstract class Wait implements Client.Blocker {
     final Client client;
     final long offset;
@@ -120,7 +120,7 @@ final class WriteWaits {
     }
   }
 
-  /** WAIT. */
+  /** Implements WAIT. */
   void untilApplied(Call call, long wanted, long timeoutMillis) {
     begin(call, new AppliedWait(call.client(), wanted), timeoutMillis);
   }
@@ -138,7 +138,10 @@ final class WriteWaits {
     begin(call, new DurableWait(call.client(), needsLocal, wanted), timeoutMillis);
   }
 
-  /** Blocks the client, or replies immediately if the condition is met or it may not block. */
+  /**
+   * Blocks the client. Replies immediately instead if the condition is already met or blocking is
+   * not allowed.
+   */
   private void begin(Call call, Wait wait, long timeoutMillis) {
     if (wait.isOver() || wait.client.mayNotBlock()) {
       wait.answer(call.reply());
@@ -163,7 +166,9 @@ final class WriteWaits {
     return asked;
   }
 
-  /** Called after each round, because the local durable offset may have advanced. */
+  /**
+   * Rechecks the clients that wait for a local fsync. Called after each executor loop iteration.
+   */
   void logMayHaveAdvanced() {
     if (localWaits > 0) {
       answer();

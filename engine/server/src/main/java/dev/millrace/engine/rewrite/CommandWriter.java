@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.UnaryOperator;
 
 /**
- * Collects commands and passes them on in batches that an executor runs in a fraction of a
- * millisecond. A transaction is never split.
+ * Collects generated commands and submits them in batches. Each batch is small enough for the
+ * executor to run in a fraction of a millisecond. A transaction is never split.
  *
  * <p>Owned by: the thread that reads the RDB.
  */

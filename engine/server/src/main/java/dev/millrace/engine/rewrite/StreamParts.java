@@ -16,10 +16,11 @@ import dev.millrace.engine.value.stream.StreamProducers;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Writes a stream as commands: its entries, its consumer groups, its metadata, then its idempotency
- * records. Every version of Redis and Valkey accepts each of the commands. XCLAIM can make only an
- * existing entry pending, so a deleted entry that is still pending is added as a placeholder,
- * claimed, and deleted again.
+ * Rewrites a Redis Stream as commands: its entries, its consumer groups, its metadata, then its
+ * idempotency records. Every version of Redis and Valkey accepts these commands.
+ *
+ * <p>A deleted entry can still be pending, but XCLAIM works only on existing entries. So a dummy
+ * entry ("placeholder") is added with that ID, claimed, and deleted again.
  *
  * <p>Owned by: the thread that reads the RDB.
  */
@@ -54,7 +55,7 @@ final class StreamParts {
   private final Element name = new Element();
   private final Element value = new Element();
 
-  /** The last ID of the stream that is being written, or that of a placeholder above it. */
+  /** The highest ID in use: the stream's last ID, or a higher ID of a temporary dummy entry. */
   private final StreamId top = new StreamId();
 
   StreamParts(CommandWriter out, StreamType streams) {
@@ -93,7 +94,7 @@ final class StreamParts {
       anyPending = addPlaceholderIfDeleted(entry, pending);
     }
     if (StreamHead.groups(stream) > 0) {
-      // Redis 8 caps a group's entries-read at the stream's entries-added.
+      // Raise entries-added temporarily, because Redis 8 caps a group's entries-read at that value.
       begin(XSETID, entry).id(top.millis, top.sequence);
       out.word(ENTRIESADDED).number(Long.MAX_VALUE).end();
     }
@@ -111,12 +112,13 @@ final class StreamParts {
     StreamId deleted = new StreamId();
     deleted.set(StreamHead.deletedMillis(stream), StreamHead.deletedSequence(stream));
     if (deleted.compareTo(last) > 0) {
-      // Redis 7.0's XSETID can leave max-deleted-id above the last ID, but XSETID rejects that
-      // pair.
+      // Cap max-deleted-id at the last ID. Redis 7.0 can store a higher value, but XSETID rejects
+      // it as an argument.
       deleted.set(last);
     }
     if (top.compareTo(last) > 0 && StreamHead.length(stream) > 0) {
-      // XDEL has recorded a placeholder, and the last ID cannot be set below a deleted one.
+      // Reset max-deleted-id first. Deleting a dummy entry raised it, and XSETID refuses a last ID
+      // below it.
       begin(XSETID, entry).id(top.millis, top.sequence).word(MAXDELETEDID).id(0, 1).end();
     }
     begin(XSETID, entry).id(last.millis, last.sequence);
@@ -169,7 +171,10 @@ final class StreamParts {
     return found;
   }
 
-  /** Also advances to the next pending ID; returns whether there is one. */
+  /**
+   * Adds a dummy entry if the entry for {@code pending} was deleted. Then advances {@code pending}
+   * to the next pending ID, and returns false if there is none.
+   */
   private boolean addPlaceholderIfDeleted(long entry, StreamId pending) {
     long stream = StreamType.of(entry);
     if (!streams.contains(stream, pending.millis, pending.sequence)) {
@@ -183,7 +188,8 @@ final class StreamParts {
   }
 
   /**
-   * Placeholders before the first entry use XTRIM, because XDEL would raise max-deleted-entry-id.
+   * Deletes the temporary dummy entries. Those before the first real entry are removed by XTRIM,
+   * because XDEL would raise max-deleted-entry-id.
    */
   private void deletePlaceholders(long entry, StreamId first) {
     long stream = StreamType.of(entry);

@@ -16,8 +16,8 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * A private staging keyspace that holds one collection at a time, between reading it from the
- * source's RDB and rewriting it as commands. This normalizes the encodings of all RDB versions.
+ * A scratch keyspace into which one collection at a time is loaded from an RDB, before it is
+ * rewritten as commands. Loading normalizes the encodings of all RDB versions.
  *
  * <p>Owned by: the thread that reads the RDB.
  */
@@ -31,7 +31,7 @@ public final class Transit implements AutoCloseable {
 
   public Transit(EncodingLimits encodings) {
     types = new ValueTypes(memory, encodings, keyspace);
-    // Only the source expires keys and fields.
+    // Expire nothing here: expiry is up to the server that produced the RDB.
     keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 

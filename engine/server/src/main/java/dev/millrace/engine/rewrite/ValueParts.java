@@ -55,7 +55,7 @@ public final class ValueParts {
     return !Entry.isModuleValue(entry);
   }
 
-  /** Writes a collection. */
+  /** Emits the commands that recreate a collection. */
   public void write(long entry) {
     switch (Entry.type(entry)) {
       case Entry.LIST -> list(entry);
@@ -102,7 +102,8 @@ public final class ValueParts {
   }
 
   private void expire(HashType hashes, long entry, Element field) {
-    // In a hash with expiring fields, every field is stored as a string.
+    // field.address() is valid here, because a hash with expiring fields stores every field as a
+    // string.
     long at = hashes.expireAt(entry, field.address(), field.length());
     if (at != HashType.NO_EXPIRY) {
       out.word(HPEXPIREAT).bytes(Entry.keyAddress(entry), Entry.keyLength(entry)).number(at);
@@ -110,7 +111,10 @@ public final class ValueParts {
     }
   }
 
-  /** Writes a string, last byte first, so that it is allocated only once. */
+  /**
+   * Emits a string as SETRANGE commands. The last byte goes first, so that the receiver allocates
+   * the string only once.
+   */
   public void string(long keyAddress, int keyLength, long address, long bytes) {
     long last = bytes - 1;
     out.word(SETRANGE).bytes(keyAddress, keyLength).number(last).bytes(address + last, 1).end();

@@ -5,9 +5,9 @@ import dev.millrace.engine.pipeline.Periodic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code tls-auto-reload-interval}: starts a check for renewed certificates that often. The check
- * reads files, so it has a thread of its own. The dates of the loaded certificates are checked
- * every minute in any case.
+ * Checks for renewed certificates every {@code tls-auto-reload-interval} seconds. The check reads
+ * files, so it runs on its own thread. Independently, the loaded certificates' validity dates are
+ * checked every minute.
  *
  * <p>Owned by: executor thread.
  */

@@ -18,10 +18,11 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Passes the event loops' events to the executor: batches through the ring, and connects and
- * disconnects as control tasks.
+ * Passes request batches, connects and disconnects from the event loops to the executor, through
+ * the {@link RequestRing}.
  *
- * <p>The sink's methods run on the event loops; the tasks they submit run on the executor thread.
+ * <p>The {@link RequestSink} methods run on the event loops. The tasks that they submit run on the
+ * executor thread.
  */
 final class ClientIntake implements RequestSink {
   private final RequestRing ring;
@@ -107,7 +108,7 @@ final class ClientIntake implements RequestSink {
       return;
     }
     if (client.runsScript()) {
-      // Its request is in use until the script has ended.
+      // Retry later: the running script still uses this client's request buffer.
       ring.submit(() -> dismiss(connection));
       return;
     }

@@ -58,8 +58,8 @@ final class CommandGroups {
   }
 
   /**
-   * Declares every command, applies {@code rename-command}, and loads the users, whose rules name
-   * commands.
+   * Declares every command, applies {@code rename-command}, and then loads the ACL users, whose
+   * rules refer to the commands.
    *
    * @throws IOException when a command cannot be renamed or a user is invalid
    */

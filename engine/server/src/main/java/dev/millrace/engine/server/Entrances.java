@@ -173,8 +173,8 @@ final class Entrances {
   }
 
   /**
-   * Rebinds directly on the executor: it takes only a few system calls, is rare, and the reply must
-   * report the result.
+   * Rebinds the client port. This runs on the executor, because it is quick and rare, and CONFIG
+   * SET must report the result.
    */
   private void relisten(String failure) throws ConfigException {
     try {

@@ -15,7 +15,8 @@ final class ExecutorThread {
    */
   static Thread of(Environment environment, Runnable work, Runnable whenDead) {
     Thread thread = environment.newThread("executor", ScriptEngine.STACK_BYTES, work);
-    // An embedded server keeps the JVM alive if the thread that started it would.
+    // Inherit the daemon status, so that an embedded server keeps the JVM alive only if its
+    // starting thread does.
     thread.setDaemon(Thread.currentThread().isDaemon());
     thread.setUncaughtExceptionHandler((which, cause) -> {
       try {

@@ -1,10 +1,10 @@
 package dev.millrace.engine.server;
 
 /**
- * How a server has ended.
+ * The outcome of a server shutdown.
  *
- * @param status the exit status of its process
- * @param cause why the status is not 0, as a line for the server log; otherwise empty
+ * @param status the process's exit status
+ * @param cause the server log message that explains a nonzero status; otherwise empty
  */
 public record Exit(int status, String cause) {
   static final Exit CLEAN = new Exit(0, "");
@@ -13,7 +13,7 @@ public record Exit(int status, String cause) {
     return new Exit(1, cause);
   }
 
-  /** Whether the next start finds every write that the AOF was to keep. */
+  /** Whether the server stopped without losing any write from the AOF. */
   public boolean isClean() {
     return status == 0;
   }

@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the server once a shutdown with {@code FORCE} has made no progress for {@value
- * #PATIENCE_SECONDS} s. It has its own thread and takes no lock, because anything else may hang.
+ * A watchdog that halts the server once a {@code FORCE} shutdown has made no progress for {@value
+ * #PATIENCE_SECONDS} s. It runs on its own thread and takes no lock, because any other thread may
+ * be hung.
  *
  * <p>Threads: any.
  */
@@ -25,9 +26,9 @@ final class ForcedEnd {
   private volatile @Nullable Thread watcher;
 
   /**
-   * Not armed yet.
+   * Creates the watchdog without starting it.
    *
-   * @param progress a number that changes for as long as the shutdown is getting on
+   * @param progress a counter that changes while the shutdown makes progress
    */
   ForcedEnd(Environment environment, LongSupplier progress, Runnable halt) {
     this.environment = environment;
@@ -43,7 +44,7 @@ final class ForcedEnd {
     }
   }
 
-  /** The shutdown is complete, or was cancelled. */
+  /** Stops the watchdog, because the shutdown has completed or was cancelled. */
   synchronized void disarm() {
     watcher = null;
   }
@@ -65,7 +66,7 @@ final class ForcedEnd {
   }
 
   private void giveUp() {
-    // The server log may be on the disk that hangs.
+    // Log from another thread, because the server log may be on the hung disk.
     environment
         .newThread(
             "forced-end-log",

@@ -30,7 +30,7 @@ final class Housekeeping implements Periodic {
     stopped = on;
   }
 
-  /** Wraps a background slice so that it is paused together with the periodic jobs. */
+  /** Wraps a background task so that it is paused together with the periodic jobs. */
   Slice unlessStopped(Slice work) {
     return nowMillis -> !stopped && work.run(nowMillis);
   }

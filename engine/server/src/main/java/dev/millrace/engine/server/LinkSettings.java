@@ -36,7 +36,8 @@ final class LinkSettings extends ConfiguredLink {
 
   @Override
   public long retryMillis() {
-    // A follower that stays away for consensus-timeout is removed from the in-sync replicas.
+    // Reconnect well within consensus-timeout, after which a follower is removed from the in-sync
+    // replicas.
     return isSynchronous() ? config.consensus.timeout.value() / 4 : super.retryMillis();
   }
 

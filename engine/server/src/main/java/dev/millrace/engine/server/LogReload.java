@@ -20,8 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reloads the dataset from the AOF: either the active AOF, once it is fully fsynced, or an inactive
- * one written by an earlier server or by BGREWRITEAOF with {@code appendonly no}.
+ * Reloads the dataset from the AOF, for DEBUG LOADAOF. An active AOF is fully fsynced first. An
+ * inactive AOF can be loaded too: one left by an earlier server, or written by BGREWRITEAOF with
+ * {@code appendonly no}.
  *
  * <p>Owned by: executor thread.
  */

@@ -40,7 +40,7 @@ public final class MillraceServer {
 
   private MillraceServer() {}
 
-  // The property must be set before anything is logged.
+  // Sets the OWN_PROCESS property before creating the first logger, which configures logging.
   private static Logger ownLog() {
     System.setProperty(OwnProcess.OWN_PROCESS, "true");
     return LoggerFactory.getLogger(MillraceServer.class);

@@ -6,7 +6,8 @@ import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.replication.Role;
 
 /**
- * Connects SHUTDOWN to the cluster plugin, whose failover waits and so needs another thread.
+ * Connects SHUTDOWN to the cluster plugin's failover. The failover blocks, so it runs on a
+ * background thread.
  *
  * <p>Owned by: executor thread.
  */

@@ -12,7 +12,10 @@ public final class OrderlyEnd {
   private final CountDownLatch mayStop = new CountDownLatch(1);
   private final AtomicBoolean refused = new AtomicBoolean();
 
-  /** Signals that the server may be stopped: it has saved, or can no longer do so. */
+  /**
+   * Signals that the server may be stopped, because its final save is complete or no longer
+   * possible.
+   */
   public void reached() {
     mayStop.countDown();
   }

@@ -55,7 +55,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
     List<byte[]> command = new ArrayList<>(List.of(DEL));
     command.addAll(keys);
     SlotCheck slots = dataset.dispatching.serving().slots();
-    // Outside a slot migration, MIGRATE takes keys out of the cluster.
+    // Label the DEL as part of a migration only if the slot is migrating. Otherwise MIGRATE really
+    // removes the keys from the cluster.
     if (slots != null && slots.isMigrating(slotOf(keys.getFirst()))) {
       removeMigrated(command);
     } else {
@@ -134,7 +135,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   public byte[] answer(List<byte[]> command) {
     ReplyWriter reply = dataset.asking.reply();
     reply.protocol(3);
-    // This can run in the middle of a command that is loading a dataset, so save that call's state.
+    // Save the current command's state: this method can be called while that command is loading a
+    // dataset.
     Call.Moment amidst = dataset.call.current() == null ? null : dataset.call.moment();
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(commands, command.toArray(byte[][]::new));

@@ -26,8 +26,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Defines and orders the executor's work other than commands: periodic jobs, hooks after each unit
- * and each round, and background slices.
+ * Defines and orders the executor's work other than commands: periodic jobs, incremental background
+ * tasks, and hooks. The hooks run after each command or transaction, and after each loop iteration
+ * ("round").
  *
  * <p>Owned by: executor thread.
  */
@@ -97,12 +98,12 @@ final class Rounds {
                 storage.dueSnapshots()));
   }
 
-  /** The DEBUG actions, some of which pause this work. */
+  /** Creates the DEBUG actions, some of which pause periodic jobs or active expiry. */
   DebugActions debugActions() {
     return new ServerDebug(server.core(), server.storage(), housekeeping, expiry);
   }
 
-  /** Installs this work on an executor that has not started yet. */
+  /** Installs the jobs and hooks on an executor that has not started yet. */
   void attachTo(Executor executor, ServerStatistics statistics) {
     List<Periodic> periodics =
         List.of(
@@ -149,14 +150,15 @@ final class Rounds {
     slices.add(housekeeping.unlessStopped(expiry));
     slices.add(limits.keyEviction());
     slices.add(now -> keyspace.rehashSlice(SLICE_NANOS / 2));
-    // Freeing a flushed database hands a running snapshot the keys that it has not saved yet.
+    // Pause lazy freeing while the snapshot's queue is long. Freeing a flushed database adds its
+    // unsaved keys to that queue.
     Snapshots snapshots = server.storage().snapshots();
     slices.add(now -> !snapshots.isCrowded() && keyspace.lazyFreeSlice(SLICE_NANOS));
     slices.add(housekeeping.unlessStopped(defrag));
     return slices;
   }
 
-  /** A command or a transaction of a client is done. */
+  /** Runs the hooks that follow each client command or transaction. */
   private void unitEnded(Client client) {
     tracking.unitEnded(client);
     outbox.unitEnded(client);

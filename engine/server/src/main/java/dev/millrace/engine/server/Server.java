@@ -108,7 +108,8 @@ public final class Server {
     loading =
         startup.resume(
             core, storage, subsystems.following(), pausedExpiry, executor::serveBetweenKeys);
-    // The journal applies the retention limits as soon as it runs, also during the load.
+    // Restore replica positions before the journal starts, because it deletes old segments even
+    // during loading.
     subsystems.master().remember(startup.resyncs());
     plugins.recovered();
     subsystems.watchDirectives();
@@ -166,7 +167,7 @@ public final class Server {
     roleWatchers.forEach(Runnable::run);
   }
 
-  /** The link to the master, if one is followed. */
+  /** This server's link to its master; unset while this server is a master. */
   CurrentLink link() {
     return link;
   }
@@ -183,7 +184,10 @@ public final class Server {
     }
   }
 
-  /** Submits a signal's task, which unlike other tasks also runs during a slow script. */
+  /**
+   * Submits a signal handler's task to the executor. Unlike ordinary tasks, it runs even during a
+   * slow script.
+   */
   private void submitSignal(Runnable task) {
     signals.add(task);
     core.requests().submit(this::runSignals);
@@ -241,7 +245,7 @@ public final class Server {
     }
   }
 
-  /** The port that clients connect to; the TLS port if there is no other. */
+  /** The client port: the plain TCP port, or the TLS port if there is no plain one. */
   public int port() {
     return subsystems.entrances().port();
   }
@@ -263,7 +267,8 @@ public final class Server {
   public Exit stop() throws IOException, InterruptedException {
     Storage storage = subsystems.storage();
     storage.directories().ending(true);
-    // A running load or script would block the executor during the following steps.
+    // End any running load or script first, because it would block the executor during the next
+    // steps.
     loading.abandon();
     core.scripts().engine().end();
     subsystems.entrances().network().stop();

@@ -21,10 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a shutdown requested by SHUTDOWN or a signal. Writes are paused from the start, so that the
- * replicas and the final save have every acknowledged write. The server waits up to {@code
- * shutdown-timeout} for all replicas to catch up. It then saves the RDB file if there are save
- * points and the AOF is either off or would be ignored by Redis under this configuration.
+ * Runs a shutdown requested by SHUTDOWN or a signal. Writes are paused first, so that the replicas
+ * and the final save have every acknowledged write. The server waits up to {@code shutdown-timeout}
+ * for all replicas to catch up.
+ *
+ * <p>If save points are configured, the RDB file is then saved in two cases: the AOF is off, or
+ * Redis would ignore the AOF under this configuration.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +35,7 @@ final class ServerLifecycle implements Lifecycle {
   private static final long SECOND_MILLIS = 1000;
 
   /**
-   * The graceful and the forced exit.
+   * The two ways to end the server: a graceful stop and a forced halt.
    *
    * @param exit starts the graceful stop on another thread and returns
    */
@@ -50,7 +52,7 @@ final class ServerLifecycle implements Lifecycle {
   private final Ending ending;
   private final boolean hadRdbFile;
 
-  /** The requesters, which are notified if the shutdown is cancelled. */
+  /** The failure callbacks of all shutdown requests, called if the shutdown is cancelled. */
   private final List<Consumer<String>> waiting = new ArrayList<>();
 
   private Shutdown wanted = Shutdown.DEFAULT;
@@ -125,13 +127,15 @@ final class ServerLifecycle implements Lifecycle {
     return wanted.now() ? 0 : config.server.shutdownTimeout.value() * SECOND_MILLIS;
   }
 
-  /** Advances the shutdown between rounds, the only point at which a save may start. */
+  /**
+   * Advances the shutdown after each executor loop iteration. The final save can start only here.
+   */
   void endOfRound() {
     if (!progress.isWaiting()) {
       return;
     }
     if (waitsForScript) {
-      // The script has ended, and the replicas lack its writes.
+      // The script has ended, so wait again until the replicas have its writes.
       waitsForScript = false;
       awaitReplicas();
     }
@@ -142,9 +146,9 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * Advances the shutdown during a slow script that has written or is part of a transaction. The
-   * server may exit, because none of those writes are in the AOF. A snapshot would contain only
-   * some of them, so it must wait for the script.
+   * Advances the shutdown during a slow script that cannot be killed, because it has written or is
+   * inside a transaction. Exiting is safe, because none of the script's writes are in the AOF yet.
+   * A snapshot must wait for the script, or it would contain partial writes.
    */
   void duringScript() {
     advance();
@@ -159,7 +163,7 @@ final class ServerLifecycle implements Lifecycle {
   private void advance() {
     switch (progress.stage()) {
       case AWAITS_REPLICAS -> {
-        // Counts as progress, because this wait has its own timeout.
+        // Report progress to the FORCE watchdog, because waiting for replicas has its own timeout.
         progress.step();
         if (wanted.now() || replicas.haveAllCaughtUp() || remainingMillis() == 0) {
           replicas.tell();
@@ -233,8 +237,8 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * Whether the configuration is one under which Redis keeps its data in the RDB file. Going back
-   * to Redis would then load that file, however old it is, and ignore the AOF.
+   * Whether Redis would load the RDB file and ignore the AOF under this configuration. If so,
+   * switching back to Redis would load that file, however old it is.
    */
   private boolean redisWouldLoadRdb() {
     return !config.persistence.appendonly.isNamed()
@@ -243,11 +247,11 @@ final class ServerLifecycle implements Lifecycle {
 
   private void saveEnded(SnapshotOutcome.Result result) {
     if (progress.stage() != Stage.SAVING) {
-      // The shutdown that started this save was aborted, or no longer wants it.
+      // Ignore the result: the shutdown was aborted, or was changed to NOSAVE.
       return;
     }
     if (result == SnapshotOutcome.Result.ABORTED) {
-      // Usually aborted by a full sync that replaces the dataset; retry.
+      // Retry the save. The usual cause of an abort is a full sync that replaces the dataset.
       progress.enter(Stage.AWAITS_SAVE);
     } else if (result == SnapshotOutcome.Result.DONE) {
       exit();
@@ -265,7 +269,10 @@ final class ServerLifecycle implements Lifecycle {
     ending.exit.run();
   }
 
-  /** The exit status is 1 whenever the AOF may lack acknowledged writes. The executor has ended. */
+  /**
+   * Returns the exit status, which is 1 whenever the AOF may lack acknowledged writes. Call after
+   * the executor has stopped.
+   */
   Exit exitAfter(AofLoss loss) {
     return switch (loss) {
       case NONE -> Exit.CLEAN;
@@ -276,7 +283,7 @@ final class ServerLifecycle implements Lifecycle {
           Exit.failed("The AOF had failed before the shutdown: acknowledged writes may be lost");
       case UNWRITTEN_END ->
           Exit.failed("The end of the AOF could not be written or fsynced: its writes may be lost");
-      // A shutdown waits for that base unless it is forced.
+      // Only a forced shutdown skips waiting for the base snapshot that follows a promotion.
       case NO_BASE_OF_PROMOTION ->
           wanted.force()
               ? Exit.failed(

@@ -82,7 +82,7 @@ final class ServerStatistics {
     return stats.rates();
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counters, for CONFIG RESETSTAT. */
   void reset() {
     stats.reset();
     server.observers().latency().reset();

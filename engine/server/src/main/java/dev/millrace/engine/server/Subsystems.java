@@ -18,8 +18,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The subsystems of one server, each built from those before it. Building them touches no file,
- * opens no socket and starts no thread.
+ * The subsystems of one server, built in dependency order. Building them opens no socket, starts no
+ * thread, and touches no file except to read TLS certificates and keys.
  */
 record Subsystems(
     Core core,
@@ -33,9 +33,9 @@ record Subsystems(
     Entrances entrances) {
 
   /**
-   * Builds them, and the dispatcher that serves clients.
+   * Builds the subsystems and the command dispatcher.
    *
-   * @param link is set whenever a master is followed
+   * @param link is set while this server is a replica
    * @param roleChanged called after each change of role
    * @param fatal ends the server
    */
@@ -49,7 +49,8 @@ record Subsystems(
       throws IOException {
     Config config = core.config();
     Dataset dataset = core.dataset();
-    // A plugin may connect to other servers before this one listens.
+    // Load the TLS files now, because a plugin may connect to other servers before this server
+    // listens.
     TlsDirectives tls = new TlsDirectives(config);
     tls.prepare();
     ClientServices clients = new ClientServices(core);
@@ -108,7 +109,7 @@ record Subsystems(
         () -> new DatasetOfPart(config));
   }
 
-  /** A client has disconnected. */
+  /** Removes a disconnected client's state from all subsystems. */
   void forget(Client client) {
     clients.forget(client);
     limits.forget(client);
@@ -123,7 +124,7 @@ record Subsystems(
     entrances.watch(clients.messaging().outbox());
   }
 
-  /** Releases memory, files and directories; the executor has ended. */
+  /** Releases memory, files and directory locks. Call after the executor has stopped. */
   void close() throws IOException {
     plugins.close();
     master.close();

@@ -22,18 +22,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the TLS directives at startup and when they change. The executor reads the files itself,
- * because they are small, changes are rare, and the reply must report the result.
+ * Applies the TLS directives at startup and when they change. The executor reads the certificate
+ * files itself: they are small, changes are rare, and CONFIG SET must report the result.
  *
- * <p>Threads: the thread that starts the server, then the executor; {@link #layer} any; the {@link
- * CertificateWatch} check runs on its own thread.
+ * <p>Threads: the thread that starts the server, then the executor. Any thread may call {@link
+ * #layer}. The {@link CertificateWatch} check runs on its own thread.
  */
 final class TlsDirectives {
   private static final Logger LOG = LoggerFactory.getLogger(TlsDirectives.class);
 
   private final Config config;
 
-  /** Null until needed, because the TLS classes are slow to load. */
+  /** The active TLS configuration. Null until needed, because the TLS classes are slow to load. */
   private volatile @Nullable Tls tls;
 
   /**
@@ -70,7 +70,8 @@ final class TlsDirectives {
 
   private void renew() throws ConfigException {
     if (refused) {
-      // This is the rollback of a rejected change; the old configuration is still active.
+      // Nothing to reload: CONFIG SET is rolling back a rejected change, and the old configuration
+      // is still active.
       refused = false;
     } else if (settings().isUsed()) {
       try {
@@ -88,7 +89,10 @@ final class TlsDirectives {
     install(readFiles(), versions);
   }
 
-  /** An outdated certificate does not prevent a start, but it never replaces a valid one. */
+  /**
+   * Reads the TLS files. An expired certificate is accepted at startup, but never replaces a valid
+   * one.
+   */
   private Tls readFiles() throws ConfigException {
     Tls renewed = Tls.read(settings(), config.persistence.directory());
     Optional<String> objection =
@@ -145,7 +149,10 @@ final class TlsDirectives {
     }
   }
 
-  /** Does nothing if a CONFIG SET or shutdown happened in the meantime. */
+  /**
+   * Installs reloaded certificates, unless a CONFIG SET or shutdown happened while they were being
+   * read.
+   */
   @SuppressWarnings("ReferenceEquality")
   private synchronized void installInPlaceOf(Tls before, Tls renewed, FileVersions versions) {
     if (tls == before && loaded != null) {
@@ -156,12 +163,12 @@ final class TlsDirectives {
     }
   }
 
-  /** The engine of the TLS port, for INFO. */
+  /** The name of the TLS implementation that serves the TLS port, for INFO. */
   String engineName() {
     return isInUse() ? current().engineName() : "none";
   }
 
-  /** Why that engine was chosen, for INFO. */
+  /** Why the current TLS implementation was chosen, for INFO. */
   String engineReason() {
     return isInUse() ? current().engineReason() : "TLS is not configured";
   }
@@ -171,7 +178,10 @@ final class TlsDirectives {
     return isInUse() ? current().dates().infoFields(Instant.now()) : Map.of();
   }
 
-  /** For a plugin that opens its own sockets. TLS must be configured. */
+  /**
+   * Returns the TLS keys and certificates for a plugin that opens its own sockets. TLS must be
+   * configured.
+   */
   TlsMaterial material() {
     return Tls.material(this::current);
   }
@@ -189,7 +199,7 @@ final class TlsDirectives {
     }
   }
 
-  /** Reads the files at the start. */
+  /** Reads the TLS files at startup. */
   void prepare() throws IOException {
     if (settings().isUsed()) {
       try {
@@ -220,12 +230,18 @@ final class TlsDirectives {
     }
   }
 
-  /** The layer for outgoing server connections: TLS if the directive is on. */
+  /**
+   * Returns a wrapper for outgoing server-to-server sockets. It adds TLS while {@code encrypted} is
+   * on.
+   */
   SocketLayer layer(BooleanDirective encrypted) {
     return connected -> encrypted.value() ? current().over(connected) : connected;
   }
 
-  /** The layer for incoming server connections. With TLS, the peer needs a trusted certificate. */
+  /**
+   * Returns a wrapper for incoming server-to-server sockets. While {@code encrypted} is on, it adds
+   * TLS and requires a trusted peer certificate.
+   */
   SocketLayer entrance(BooleanDirective encrypted) {
     return accepted -> encrypted.value() ? current().accept(accepted) : accepted;
   }

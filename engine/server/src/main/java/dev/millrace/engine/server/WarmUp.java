@@ -25,34 +25,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the JIT compiler compile the request path before the clients come: while a large dataset
- * loads, and once on a replica. The requests go to a second, empty server in this process, which
- * shares only its code with the real one (decision 0056).
+ * Warms up the JIT compiler for the request path before real clients arrive. The warm-up runs while
+ * a large dataset loads, or else once on a replica. Its requests go to a temporary, empty server in
+ * this process, which shares no state with the real server (decision 0056).
  *
- * <p>Threads: its own; the methods are for any other.
+ * <p>Threads: runs on its own thread; any other thread may call the methods.
  */
 final class WarmUp {
   private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
 
-  /** A load that is over sooner would only be delayed. */
+  /**
+   * Warm up during loading only if the load lasts longer than this. A shorter load would only be
+   * slowed down.
+   */
   private static final Duration SHORT_LOAD = Duration.ofSeconds(1);
 
-  /** A replica first has the CPU for catching up. */
+  /**
+   * How long a connected replica waits before warming up, so that it can use the CPU to catch up
+   * first.
+   */
   private static final Duration SETTLING = Duration.ofSeconds(10);
 
   /**
-   * The end of a server discards compiled code, unless the compiler has seen such an end before.
+   * The length of a short first run on a throwaway server. The JIT compiler thus sees the shutdown
+   * path early; otherwise the main run's shutdown would deoptimize the compiled code.
    */
   private static final int FIRST_SERVERS_ROUNDS = 200;
 
   private static final int ROUNDS = 1500;
 
-  /** With fewer, the warm-up and its compiler take the cores from the two threads that load. */
+  /**
+   * The minimum number of cores for warming up during loading. With fewer, the warm-up would starve
+   * the two loading threads.
+   */
   private static final int CORES_BESIDE_A_LOAD = 4;
 
   /**
-   * The warm-up needs two for each client and a few more, and must leave the real server its
-   * reserve.
+   * The free file descriptors required for a warm-up. It uses about two per client, and must leave
+   * a reserve for the real server.
    */
   private static final int SPARE_DESCRIPTORS_MIN = 512;
 
@@ -68,7 +78,7 @@ final class WarmUp {
     this.link = link;
   }
 
-  /** Called before the server starts. */
+  /** Starts the warm-up thread, if enabled. Call before the server starts. */
   static WarmUp begin(Config config, Server server) {
     WarmUp warmUp = new WarmUp(config, server.link());
     if (config.mode().keepsData() && config.server.warmUp.value()) {
@@ -112,7 +122,7 @@ final class WarmUp {
     } while (!wasConnected || !link.isConnected());
   }
 
-  /** Returns false if it was cut short. */
+  /** Runs the warm-up workload. Returns false if {@code goesOn} stopped it early. */
   private boolean rehearse(BooleanSupplier goesOn) throws InterruptedException, ExecutionException {
     FutureTask<Boolean> rehearsal =
         new FutureTask<>(
@@ -131,7 +141,8 @@ final class WarmUp {
     if (Descriptors.spare() < SPARE_DESCRIPTORS_MIN) {
       throw new IOException("too few file descriptors are left");
     }
-    // Only this user can reach the socket, and both are deleted once the clients are connected.
+    // The private directory keeps other OS users from the socket. Directory and socket are deleted
+    // once the clients have connected.
     Path directory = Files.createTempDirectory("millrace-warm-up-");
     Path socket = directory.resolve("socket");
     directory.toFile().deleteOnExit();

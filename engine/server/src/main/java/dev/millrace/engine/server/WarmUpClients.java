@@ -14,8 +14,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * The clients of the {@link WarmUp}. They send the most common commands alone, side by side and in
- * pipelines, because compiled code is discarded when it meets a branch that it has not seen.
+ * The clients of the {@link WarmUp}. They send the most common commands sequentially, concurrently
+ * and pipelined. The variety matters, because JIT-compiled code is deoptimized when it first takes
+ * a new branch.
  *
  * <p>Owned by: one thread.
  */
@@ -27,7 +28,10 @@ final class WarmUpClients implements AutoCloseable {
   private static final int PIPELINE_MAX = 100;
   private static final int VALUE_BYTES_MAX = 1500;
 
-  /** {@code #} is a number; {@code V} is a value. */
+  /**
+   * Templates of the most frequent requests. {@code #} stands for a random number and {@code V} for
+   * a value.
+   */
   private static final List<String> USUAL = List.of("GET s:#", "GET s:#", "SET s:# V");
 
   private static final List<String> OTHERS =
@@ -50,7 +54,7 @@ final class WarmUpClients implements AutoCloseable {
           "ZRANGE z 0 9",
           "PING");
 
-  /** Ends a pipeline. */
+  /** The last request of each pipeline. Its reply marks the end of the pipeline's replies. */
   private static final byte[] LAST = encode(List.of("ECHO", "~~~~~~"));
 
   private static final long LAST_REPLY =
@@ -88,7 +92,7 @@ final class WarmUpClients implements AutoCloseable {
     }
   }
 
-  /** About two hundred requests. */
+  /** Sends about two hundred requests and reads their replies. */
   void sendRound() throws IOException {
     for (int i = 0; i < 3 * CLIENTS; i++) {
       SocketChannel socket = sockets.get(i % CLIENTS);
@@ -130,7 +134,7 @@ final class WarmUpClients implements AutoCloseable {
     buffer.clear();
   }
 
-  /** Appends to the buffer what has arrived, which is at least a part of a reply. */
+  /** Blocks until some reply bytes arrive, and appends them to the buffer. */
   private void receive(SocketChannel socket) throws IOException {
     if (socket.read(buffer) <= 0) {
       throw new EOFException("the warm-up's server has closed a connection");

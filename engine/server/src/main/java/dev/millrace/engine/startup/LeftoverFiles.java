@@ -21,10 +21,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes the temporary files that a killed server left outside its AOF directory.
  *
- * <p>Other servers may share the directory, so a file is deleted only if it has a Millrace name
- * (unlike redis-server's {@code temp-<pid>.rdb}) and no process holds it (see {@link
- * TemporaryFile}). Temporary files with a fixed name are ignored, because their next use replaces
- * them.
+ * <p>Other servers may share the data directory. A file is therefore deleted only if it matches a
+ * Millrace name pattern and no process has locked it (see {@link TemporaryFile}). redis-server's
+ * {@code temp-<pid>.rdb} does not match. Temporary files with a fixed name are ignored, because
+ * their next use replaces them.
  *
  * <p>Runs on: the thread that starts the server.
  */
@@ -33,7 +33,10 @@ final class LeftoverFiles {
 
   private static final Pattern DIGEST = Pattern.compile("temp-digest--?\\d+\\.rdb");
 
-  /** A scratch file is unlinked before its first write, so a leftover is always empty. */
+  /**
+   * The name pattern of scratch files. They are unlinked before their first write, so a leftover is
+   * always empty.
+   */
   private static final Pattern SCRATCH = Pattern.compile("temp-\\d{12,20}");
 
   @FunctionalInterface
@@ -43,7 +46,7 @@ final class LeftoverFiles {
 
   private LeftoverFiles() {}
 
-  /** A file that cannot be deleted is logged, and does not prevent the start. */
+  /** Deletes the leftover files. A failure is logged and does not prevent startup. */
   static void delete(Config config) {
     Path rdb = config.persistence.rdbFile();
     Pattern save = Pattern.compile("temp-(\\d{1,9})-" + Pattern.quote(nameOf(rdb)));
@@ -62,7 +65,10 @@ final class LeftoverFiles {
     deleteRewritesOf(files, config.server.aclfile.value());
   }
 
-  /** Earlier releases do not lock their files, so also check the PID in the name. */
+  /**
+   * Whether the process whose PID is in the file name may still be writing the file. Needed because
+   * earlier releases do not lock their files.
+   */
   private static boolean mayBeWriting(long pid, Path file) throws IOException {
     Instant written = Files.getLastModifiedTime(file).toInstant();
     return pid != ProcessHandle.current().pid()

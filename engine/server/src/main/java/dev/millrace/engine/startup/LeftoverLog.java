@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles a stale AOF that the directory's last server did not write. If {@code appendonly} is not
- * configured, redis-server saves to the RDB file and leaves an old AOF untouched, so the newer of
- * the two is loaded. With an explicit {@code appendonly yes} the AOF is always loaded, as in Redis.
+ * Detects an AOF that is older than the RDB file. This happens when redis-server runs without
+ * {@code appendonly}: it saves to the RDB file and leaves an old AOF untouched. So if {@code
+ * appendonly} is not configured, the newer of the two is loaded. With an explicit {@code appendonly
+ * yes} the AOF is always loaded, as in Redis.
  *
  * <p>Owned by: the thread that starts the server.
  */
@@ -36,8 +37,9 @@ final class LeftoverLog {
   private LeftoverLog() {}
 
   /**
-   * Renames the AOF, unchanged, if the RDB file is newer and not part of its history. After a crash
-   * before the new AOF exists, the next start also loads the RDB file.
+   * Renames the AOF so that the RDB file is loaded instead. Does so only if the RDB file is newer
+   * and the AOF does not already cover its state. If the server crashes before a new AOF exists,
+   * the restart loads the RDB file again.
    */
   static void putAside(Environment environment, Config config) throws IOException {
     Path rdb = config.persistence.rdbFile();
@@ -119,7 +121,10 @@ final class LeftoverLog {
     return stands <= end && historyOf(store).stream().anyMatch(h -> h.covers(id, stands));
   }
 
-  /** The AOF's replication history; empty if it is not Millrace's or its ledger is unreadable. */
+  /**
+   * Reads the AOF's replication history. Empty if Millrace did not write the AOF, or its metadata
+   * ledger is unreadable.
+   */
   private static List<ReplicationHistory> historyOf(FileSegmentStore store) {
     try {
       return LogInspector.ledgerOf(store).reversed().stream()

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Imports a redis-server AOF. The new AOF starts with a base of its dataset, and the original is
- * renamed but not modified. Writes are not served until the import is complete.
+ * Converts a redis-server AOF into a Millrace AOF that starts with a base snapshot. The original is
+ * renamed, to ‹aside› below, but not modified. Writes are not served until the import is complete.
  *
  * <pre>
  * 1. load the dataset from the redis-server AOF
@@ -38,9 +38,9 @@ import org.slf4j.LoggerFactory;
  *    directory
  * </pre>
  *
- * <p>The existence of ‹aside› therefore determines which of the two AOFs to use.
+ * <p>After a crash, the existence of ‹aside› therefore determines which of the two AOFs to use.
  *
- * <p>Owned by: executor thread, before its first round.
+ * <p>Owned by: executor thread, before its main loop starts.
  */
 final class RedisLogImport {
   private static final Logger LOG = LoggerFactory.getLogger(RedisLogImport.class);
@@ -66,10 +66,11 @@ final class RedisLogImport {
   }
 
   /**
-   * Writes the dataset loaded from {@code found} as this server's AOF, and starts appending to it.
+   * Writes the dataset loaded from {@code found} as this server's AOF, and starts appending to that
+   * AOF.
    *
-   * @param isComplete whether nothing was skipped
-   * @param between called repeatedly during the import; an exception aborts it
+   * @param isComplete false if loading skipped some data
+   * @param between called repeatedly during the import; an exception aborts the import
    */
   void run(RedisLog found, boolean isComplete, Runnable between) throws IOException {
     Path aside = OldLogs.aside(environment, found.place(), OldLogs.OF_REDIS);
@@ -77,7 +78,7 @@ final class RedisLogImport {
     write(made, between);
     Path directory = config.persistence.logDirectory();
     if (!found.place().equals(directory) && !RedisLog.isEmpty(directory)) {
-      // Leftovers of a redis-server that was interrupted while upgrading the same file.
+      // Move aside what redis-server left when its upgrade of the single-file AOF was interrupted.
       OldLogs.putAside(environment, directory, config.persistence.appendfilename.value());
     }
     Files.move(found.place(), aside, StandardCopyOption.ATOMIC_MOVE);

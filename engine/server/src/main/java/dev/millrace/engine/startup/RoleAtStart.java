@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Starts the server in its configured role, master or replica, once the dataset is loaded.
  *
- * <p>Owned by: executor thread, before its first round; {@link #listening} any thread.
+ * <p>Owned by: executor thread, before its main loop starts. Any thread may call {@link
+ * #listening}.
  */
 final class RoleAtStart {
   private final Following following;
@@ -24,7 +25,10 @@ final class RoleAtStart {
     following.recovered();
   }
 
-  /** Signals that the port to announce to the master is known, or that startup was abandoned. */
+  /**
+   * Lets a replica connect to its master. Called once the listening port is known, or when startup
+   * is abandoned.
+   */
   void listening() {
     listening.countDown();
   }
@@ -39,8 +43,8 @@ final class RoleAtStart {
   void take(@Nullable SegmentedLog log, long offset, int database)
       throws IOException, InterruptedException {
     if (following.role().master().isSet()) {
-      // Become a replica before the first round. Acting as a master even briefly would expire keys
-      // locally and make the stream diverge from the master's.
+      // Become a replica before the executor loop starts. Acting as a master even briefly would
+      // expire keys locally and make the stream diverge from the master's.
       listening.await();
     }
     following.start(log, offset, database);

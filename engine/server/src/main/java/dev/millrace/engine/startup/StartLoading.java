@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
  * Loads the dataset at startup on the executor thread, and serves connected clients in between.
  * Most commands get {@code -LOADING}; INFO, CONFIG, SHUTDOWN and similar commands run normally.
  *
- * <p>Owned by: executor thread, before its first round; {@link #await} and {@link #abandon} any
- * thread.
+ * <p>Owned by: executor thread, before its main loop starts. Any thread may call {@link #await} and
+ * {@link #abandon}.
  */
 public final class StartLoading implements LoadProgress {
   private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -113,7 +113,9 @@ public final class StartLoading implements LoadProgress {
     }
   }
 
-  /** Signals that the port to announce to the master is known. */
+  /**
+   * Signals that the server is listening, so that a replica can announce its port to the master.
+   */
   public void listening() {
     role.listening();
   }

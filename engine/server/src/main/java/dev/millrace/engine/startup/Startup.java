@@ -42,19 +42,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The on-disk state found at startup, including the stream position, which is known before the
- * dataset is loaded.
+ * The on-disk state found at startup. It gives the replication position before the dataset is
+ * loaded.
  *
- * <p>With an AOF, the dataset is its newest base plus the stream after it. If the AOF is off or
- * still empty, the RDB file is loaded if present, and becomes the base of an empty AOF. A
- * redis-server AOF is imported; see {@link RedisLogImport}.
+ * <p>With an AOF, the dataset is the newest base snapshot plus the writes after it. If the AOF is
+ * off or empty, the RDB file is loaded if present. An empty AOF then adopts that file as its base
+ * snapshot. A redis-server AOF is imported; see {@link RedisLogImport}.
  *
  * @param log the AOF to continue; null with {@code appendonly no} or a pending import
  * @param redisLog the redis-server AOF to import
  * @param history the replication IDs
  * @param offset the replication offset at which the stream continues
  * @param database the database selected in the stream when the RDB file was written
- * @param resyncs the resync decisions of earlier runs
+ * @param resyncs the resync decisions from before the restart
  */
 public record Startup(
     @Nullable SegmentedLog log,
@@ -84,10 +84,10 @@ public record Startup(
   }
 
   /**
-   * Continues the AOF that was found. Clients get -LOADING from here on.
+   * Resumes appending to the recovered AOF, if any. Clients get -LOADING from here on.
    *
    * @param serveOthers answers clients between the steps of the load
-   * @return the load of the dataset, for the executor to run
+   * @return the task that loads the dataset, for the executor to run
    */
   public StartLoading resume(
       Core core,
@@ -119,7 +119,8 @@ public record Startup(
       return ofRdb(environment, config);
     }
     Files.createDirectories(config.persistence.directory());
-    // Lock before reading: another server's writes in progress would be repaired as corruption.
+    // Lock the directory first, or recovery could mistake another server's unfinished write for
+    // corruption.
     directories.own(config.persistence.logDirectory(), DirectoryLock.WHILE_ENDING);
     RedisLogImport.finishInterrupted(config);
     LeftoverLog.putAside(environment, config);
@@ -173,14 +174,17 @@ public record Startup(
     if (!holdsNothing(from)) {
       return loader.rebuild(from, to);
     }
-    // The file becomes the base, so a key that has expired needs its DEL in the stream.
+    // Keep expired keys. The RDB file becomes the AOF's base snapshot, so each such key needs a DEL
+    // in the stream.
     if (loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary)) {
       keepAsBase(from, config.persistence.rdbFile(), progress);
     }
     return database;
   }
 
-  /** The offset to load up to, which precedes the end of the stream on a delayed replica. */
+  /**
+   * The offset up to which the AOF is replayed. On a delayed replica, this is before the AOF's end.
+   */
   long datasetOffset(Config config, long now) throws IOException {
     return log == null || holdsNothing(log)
         ? offset
@@ -214,9 +218,9 @@ public record Startup(
   }
 
   /**
-   * Takes the replication ID and offset from the RDB file. A replica at exactly that position can
-   * partially resync from this server, and so can this server from a master. Later writes were
-   * lost, so the stream continues under a new ID (L5).
+   * Takes the replication ID and offset from the RDB file. They allow a partial resync from this
+   * server's master, or for a replica at exactly that offset. Any writes after the save were lost,
+   * so the stream continues under a new ID (law L5).
    */
   private static Startup ofRdb(Environment environment, Config config) throws IOException {
     ReplicationId fresh = ReplicationId.random(environment.newRandom());
@@ -236,7 +240,8 @@ public record Startup(
     try {
       return log.notes().resyncs();
     } catch (IOException e) {
-      // Recovery has already logged that it is recreating the ledger.
+      // Ignore an unreadable ledger (the AOF's metadata). Recovery has already logged that it is
+      // being recreated.
       return List.of();
     }
   }
@@ -249,7 +254,8 @@ public record Startup(
       throws IOException {
     try (BaseDraft draft = log.drafts().newBase(0, 0);
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
-        // A base is never compressed, because stock servers must be able to read it.
+        // Decompress the RDB if needed, because stock Redis must be able to read an AOF's base
+        // snapshot.
         EnvelopeReader plain = new EnvelopeReader(new Watched(channel, progress), Envelope.RDB)) {
       ChannelCopy.drain(plain, draft);
       draft.adopt();

@@ -10,11 +10,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rewrites a whole state file and tracks which changes are on disk. Callers check this before
- * sending a vote or an epoch, which could otherwise be issued twice after a crash.
+ * Rewrites a whole state file and tracks which changes are on disk. Callers send a vote or an epoch
+ * only once it is saved, so that it cannot be issued twice after a crash.
  *
- * <p>Changes are numbered from 1. At most one write is in progress; it covers all changes made
- * before it began, and later ones share the next write.
+ * <p>Changes are numbered from 1. At most one write is in progress, and it covers all changes made
+ * before it began. Later changes share the next write.
  *
  * <p>Owned by: the thread that owns the state.
  */
@@ -27,7 +27,8 @@ public final class StateFileWriter {
     /**
      * Starts writing the current state.
      *
-     * @param then called on the owner's thread with null once it is fsynced, or with the error
+     * @param then called on the owner's thread with the error, or with null once the file is
+     *     fsynced
      */
     void write(Consumer<@Nullable String> then);
   }

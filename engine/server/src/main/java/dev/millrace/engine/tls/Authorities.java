@@ -19,22 +19,22 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trusted certificate authorities (CAs). Java ignores the dates of a trusted certificate and
- * OpenSSL checks them, so Java's verifier is given only those that are valid at the moment.
+ * The trusted certificate authorities (CAs). Unlike OpenSSL, Java ignores a trusted certificate's
+ * validity dates. To match OpenSSL, Java's trust manager is given only the currently valid CAs.
  *
  * <p>Threads: any.
  */
 final class Authorities {
-  /** One of the checks of Java's verifier. */
+  /** A call to one of the trust manager's check methods, such as {@code checkClientTrusted}. */
   @FunctionalInterface
   interface Check {
     void by(X509ExtendedTrustManager verifier) throws CertificateException;
   }
 
   /**
-   * Java's verifier for the time in which exactly these certificates are valid.
+   * A cached trust manager, usable until the set of valid CA certificates changes.
    *
-   * @param verifier null if none of them can be trusted
+   * @param verifier null if no CA can be trusted
    */
   private record Period(List<X509Certificate> valid, @Nullable X509ExtendedTrustManager verifier) {}
 
@@ -75,7 +75,7 @@ final class Authorities {
     }
   }
 
-  /** A certificate followed by its valid issuers among the CAs, up to the root. */
+  /** Builds the chain from {@code leaf} up to the root, using the currently valid CAs. */
   List<X509Certificate> chainOf(X509Certificate leaf) {
     Instant now = clock.instant();
     List<X509Certificate> chain = new ArrayList<>(List.of(leaf));
@@ -95,7 +95,8 @@ final class Authorities {
   /** Verifies a peer's chain. */
   void verify(X509Certificate[] chain, Check check) throws CertificateException {
     Instant now = clock.instant();
-    // Java does not check a peer whose name and key are those of a trusted certificate.
+    // Check the peer's dates here. Java skips that check if the peer has the name and key of a
+    // trusted certificate.
     Optional<String> ownFault = Validity.fault(chain[0], now);
     if (ownFault.isPresent()) {
       throw new CertificateException(ownFault.get());
@@ -107,7 +108,10 @@ final class Authorities {
     }
   }
 
-  /** A better reason for the server log than Java's "unable to find valid certification path". */
+  /**
+   * Describes an issuer that is expired or not yet valid, if any. Java would report only "unable to
+   * find valid certification path".
+   */
   private Optional<String> outdatedIssuer(X509Certificate[] chain, Instant now) {
     List<X509Certificate> listed =
         Stream.of(chain).flatMap(each -> issuersOf(each).stream()).toList();
@@ -137,7 +141,7 @@ final class Authorities {
     return verifier;
   }
 
-  /** Removes each intermediate CA whose listed issuers are all invalid. */
+  /** Removes each intermediate CA whose issuers in the trust store are all invalid. */
   private List<X509Certificate> withoutOrphans(List<X509Certificate> valid) {
     List<X509Certificate> kept =
         valid.stream()

@@ -24,24 +24,30 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates BoringSSL's server engines. The native context is freed when this is closed and the last
- * of its engines is released.
+ * Creates server-side {@link SSLEngine}s backed by BoringSSL. The native context is freed once this
+ * factory is closed and all its engines are released.
  *
- * <p>The key is parsed once.
+ * <p>The private key is parsed only once.
  *
  * <p>Threads: any.
  */
 final class BoringSsl implements AutoCloseable {
-  /** The same limit as Java's engine. BoringSSL would buffer 100 KB for an unverified client. */
+  /**
+   * The maximum handshake message size, as in Java's TLS engine. By default BoringSSL would buffer
+   * 100 KB for an unverified client.
+   */
   private static final int HANDSHAKE_MESSAGE_BYTES_MAX = 32 * 1024;
 
-  /** The maximum lifetime in TLS 1.3. Also used for a timeout of 0, which means no limit. */
+  /**
+   * The maximum session lifetime in TLS 1.3. Also used for {@code tls-session-cache-timeout 0},
+   * which means no limit.
+   */
   private static final int SESSION_SECONDS_MAX = 7 * 24 * 3600;
 
   private final ReferenceCountedOpenSslContext context;
   private final SSLParameters perEngine = new SSLParameters();
 
-  /** Null if sessions are not resumed. */
+  /** The session ticket keys; null if session resumption is off. */
   private final @Nullable TicketKeys ticketKeys;
 
   private boolean closed;
@@ -85,8 +91,8 @@ final class BoringSsl implements AutoCloseable {
   }
 
   /**
-   * Returns null (Netty's defaults) if TLS 1.2 is off, because Netty derives key types from the TLS
-   * 1.2 ciphers.
+   * Returns the ciphers to enable. If TLS 1.2 is off, returns null for Netty's defaults, because
+   * Netty needs TLS 1.2 ciphers to derive the key types.
    */
   private static @Nullable List<String> ciphers(ServerTerms terms) {
     if (!terms.allows("TLSv1.2")) {
@@ -133,7 +139,7 @@ final class BoringSsl implements AutoCloseable {
       for (Runnable task; (task = server.getDelegatedTask()) != null; ) {
         task.run();
       }
-      // After a failure the first call produces the alert, and the second throws.
+      // Wrap twice: on failure, the first call only produces a TLS alert, and the second throws.
       server.wrap(nothing, answer.clear());
       server.wrap(nothing, answer.clear());
     } finally {
@@ -143,7 +149,7 @@ final class BoringSsl implements AutoCloseable {
     }
   }
 
-  /** An engine that the caller must release, or null after {@link #close}. */
+  /** Creates an engine, which the caller must release. Returns null after {@link #close}. */
   synchronized @Nullable SSLEngine newEngine() {
     return closed ? null : createEngine();
   }

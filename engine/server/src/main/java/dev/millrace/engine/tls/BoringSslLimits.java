@@ -13,18 +13,25 @@ import java.util.Optional;
  * are checked here and cause a fallback to Java's engine.
  */
 final class BoringSslLimits {
-  /** BoringSSL always enables these, and chooses among them in the client's order. */
+  /**
+   * The TLS 1.3 cipher suites. BoringSSL always enables all of them, and follows the client's
+   * preference.
+   */
   static final List<String> TLS13_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
-  /** An operator restricts curves, signatures and algorithms of Java's engine with these. */
+  /**
+   * System properties that restrict the curves, signatures and algorithms of Java's TLS engine.
+   * BoringSSL would ignore them.
+   */
   private static final List<String> JAVA_PROPERTIES =
       List.of("jdk.tls.namedGroups", "jdk.tls.server.SignatureSchemes", "java.security.properties");
 
   private BoringSslLimits() {}
 
   /**
-   * Why BoringSSL cannot serve this configuration. It is loaded only if the earlier checks pass.
+   * Returns why BoringSSL cannot serve this configuration, if there is a reason. The native library
+   * is loaded only after the checks that do not need it.
    */
   static Optional<String> obstacle(ServerTerms terms) {
     return javaProperty()
@@ -42,8 +49,8 @@ final class BoringSslLimits {
   }
 
   /**
-   * Client key types are unknown until clients connect, so infer them from the CAs and from this
-   * server's own client certificate.
+   * Reports a certificate key type that BoringSSL does not support. Clients' key types are not
+   * known yet, so they are inferred from the CAs and from this server's own client certificate.
    */
   private static Optional<String> keyType(ServerTerms terms) {
     List<X509Certificate> certificates = new ArrayList<>();
@@ -91,7 +98,10 @@ final class BoringSslLimits {
             + " temporary directory that is writable and not mounted noexec");
   }
 
-  /** Without {@code tls-ciphers} each engine offers the ciphers that it has. */
+  /**
+   * Reports a cipher in {@code tls-ciphers} that BoringSSL lacks. If the directive is unset, each
+   * engine uses whichever ciphers it supports.
+   */
   private static Optional<String> tls12Ciphers(ServerTerms terms) {
     if (!terms.allows("TLSv1.2") || !terms.settings().ciphers.isSet()) {
       return Optional.empty();

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * When the certificates of a configuration expire.
+ * Reports on the validity dates of the configured certificates.
  *
  * @param server the chain that is presented to clients
  * @param client the chain that is presented to other servers
@@ -19,7 +19,8 @@ public record CertificateDates(
     List<X509Certificate> server, List<X509Certificate> client, List<X509Certificate> authorities) {
 
   /**
-   * INFO fields with the seconds until the earliest expiry, per kind and overall; may be negative.
+   * Returns INFO fields with the seconds until the first certificate expires: overall, and for
+   * server, client and CA certificates. Negative if already expired.
    */
   public Map<String, Long> infoFields(Instant now) {
     Map<String, Long> fields = new LinkedHashMap<>();
@@ -38,7 +39,7 @@ public record CertificateDates(
         .ifPresent(seconds -> fields.put(kind + "_expires_in_seconds", seconds));
   }
 
-  /** A sentence for each certificate that has expired or is not valid yet. */
+  /** Returns a message for each certificate that has expired or is not yet valid. */
   public List<String> faults(Instant now) {
     return all().flatMap(certificate -> Validity.fault(certificate, now).stream()).toList();
   }

@@ -13,11 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Reads certificates. */
+/** Reads X.509 certificates from PEM files. */
 final class CertificateFiles {
   private CertificateFiles() {}
 
-  /** The certificates of a file, at least one, in order. */
+  /** Reads a file's certificates in order. Throws if there are none. */
   static List<X509Certificate> read(Path file) throws ConfigException {
     List<X509Certificate> found = new ArrayList<>();
     for (PemBlock block : PemBlock.read(file)) {

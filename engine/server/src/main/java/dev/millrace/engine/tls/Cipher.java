@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A TLS 1.2 cipher that one of the engines may have.
+ * A TLS 1.2 cipher that Java or BoringSSL may support.
  *
  * @param name the standard name, which Java uses
- * @param words everything that selects it in an OpenSSL cipher list, including its names
+ * @param words the names and keywords that select this cipher in an OpenSSL cipher list
  */
 record Cipher(String name, int bits, Set<String> words) {
   @SuppressWarnings("ImmutableEnumChecker") // the lists are immutable
@@ -33,7 +33,7 @@ record Cipher(String name, int bits, Set<String> words) {
     }
   }
 
-  /** In OpenSSL's default order. */
+  /** All known ciphers, in OpenSSL's default order. */
   static final List<Cipher> ALL = all();
 
   private static List<Cipher> all() {
@@ -62,7 +62,10 @@ record Cipher(String name, int bits, Set<String> words) {
     exchanges.forEach(exchange -> all.add(cbc(exchange, 128, "SHA")));
   }
 
-  /** The hash in the name of an AEAD cipher is not a MAC, so it does not select the cipher. */
+  /**
+   * Describes an AES-GCM cipher. Keywords such as SHA256 do not select it, because the hash in an
+   * AEAD cipher's name is not a MAC.
+   */
   private static Cipher gcm(KeyExchange exchange, int bits, String hash) {
     String aes = "AES" + bits;
     return of(
@@ -82,7 +85,10 @@ record Cipher(String name, int bits, Set<String> words) {
         List.of("CHACHA20", "TLSv1.2"));
   }
 
-  /** A protocol version selects the ciphers that it introduced. */
+  /**
+   * Describes an AES-CBC cipher. Its keywords include the protocol version that introduced the
+   * cipher.
+   */
   private static Cipher cbc(KeyExchange exchange, int bits, String mac) {
     String aes = "AES" + bits;
     List<String> words = new ArrayList<>(List.of("AES", aes, "CBC", "FIPS", mac));
@@ -105,7 +111,7 @@ record Cipher(String name, int bits, Set<String> words) {
     return new Cipher(name, bits, Set.copyOf(words));
   }
 
-  /** Whether OpenSSL uses it at this {@code @SECLEVEL}. */
+  /** Whether OpenSSL allows this cipher at the given {@code @SECLEVEL}. */
   boolean isAllowedAt(int securityLevel) {
     return (securityLevel < 3 || !words.contains("kRSA"))
         && (securityLevel < 4 || (bits == 256 && !words.contains("SHA1")));

@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Evaluates an OpenSSL cipher list such as {@code ECDHE+AESGCM:!aRSA}. OpenSSL ignores a word that
- * it does not know. Here that is an error, because a misspelt exclusion leaves ciphers enabled.
+ * Evaluates an OpenSSL cipher list such as {@code ECDHE+AESGCM:!aRSA}. Unlike in OpenSSL, an
+ * unknown keyword is an error, because a misspelt exclusion would leave ciphers enabled.
  */
 final class CipherList {
   private static final String DEFAULT = "DEFAULT";
@@ -31,7 +31,8 @@ final class CipherList {
           """);
 
   /**
-   * A valid but unsupported cipher name has at least one of these parts; the rest are common parts.
+   * Name components that occur only in unsupported ciphers. A name with one of these is accepted if
+   * its other components are in {@link #COMMON_PARTS}.
    */
   private static final Set<String> FOREIGN_PARTS =
       words(

@@ -40,7 +40,10 @@ final class Ciphers {
     return Stream.concat(newer.stream(), older.stream()).toArray(String[]::new);
   }
 
-  /** The names of TLS 1.3 cipher suites have no key exchange, and so no {@code WITH}. */
+  /**
+   * Whether this is a TLS 1.2 cipher. TLS 1.3 suite names omit the key exchange, so they contain no
+   * {@code WITH}.
+   */
   static boolean isForTls12(String name) {
     return name.contains("_WITH_");
   }

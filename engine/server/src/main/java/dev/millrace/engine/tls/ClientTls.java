@@ -19,7 +19,7 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS for the command-line tools, which need no certificate of their own.
+ * Client-side TLS for the command-line tools. A client certificate is optional.
  *
  * <p>Immutable; any thread.
  */
@@ -61,8 +61,9 @@ public final class ClientTls {
   }
 
   /**
-   * Does the handshake. With a private CA any certificate that it signed is accepted, as in
-   * replication. A public CA signs for anyone, so then the certificate must name the host.
+   * Performs the TLS handshake. The host name is verified only when the system's public CAs are
+   * used, because they sign for anyone. With a private CA, any certificate from that CA is
+   * accepted, as in replication.
    */
   public Socket over(Socket connected, String host) throws IOException {
     SSLSocket socket =

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
 /**
- * Minimal DER support: wraps legacy private keys in PKCS#8 so that Java can read them, and parses
- * the encrypted keys that Java cannot.
+ * Minimal DER support for private keys that Java cannot read. Wraps legacy keys in PKCS#8, and
+ * parses the structure of encrypted keys.
  *
  * <pre>
  *   PKCS#8:  SEQUENCE { INTEGER 0, SEQUENCE { algorithm, parameters }, OCTET STRING { the key } }

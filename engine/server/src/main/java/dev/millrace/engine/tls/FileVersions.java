@@ -18,7 +18,10 @@ import java.util.stream.Stream;
  * @param attributes of each file that exists
  */
 public record FileVersions(Map<Path, Map<String, Object>> attributes) {
-  /** The versions of the files that the settings name, relative to the directory. */
+  /**
+   * Reads the attributes of the configured TLS files. Relative paths are resolved against {@code
+   * directory}.
+   */
   public static FileVersions of(TlsSettings settings, Path directory) {
     Map<Path, Map<String, Object>> attributes = new HashMap<>();
     for (TextDirective name :
@@ -46,10 +49,10 @@ public record FileVersions(Map<Path, Map<String, Object>> attributes) {
 
   private static void add(Path file, Map<Path, Map<String, Object>> attributes) {
     try {
-      // Unlike the modification time, ctime also changes with `cp -p` onto the same file.
+      // Include ctime, because overwriting a file with `cp -p` can leave its mtime unchanged.
       attributes.put(file, Files.readAttributes(file, "unix:fileKey,ctime,lastModifiedTime,size"));
     } catch (IOException missing) {
-      // Its absence is a change too, and reading it will report the cause.
+      // Omit the missing file. That counts as a change, and the reload then reports the error.
     }
   }
 }

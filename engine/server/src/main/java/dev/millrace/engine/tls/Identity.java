@@ -12,8 +12,8 @@ import java.util.List;
 /** A certificate with its chain and its private key. */
 record Identity(List<X509Certificate> chain, PrivateKey key) {
   /**
-   * Reads both files, and makes sure that they belong together. As in OpenSSL, a certificate that
-   * is alone in its file gets its chain from the CAs.
+   * Reads a certificate and its private key, and checks that they match. As in OpenSSL, if the file
+   * has only one certificate, the chain is completed from the trusted CAs.
    */
   static Identity read(Path certificate, Path keyFile, String password, Authorities authorities)
       throws ConfigException {

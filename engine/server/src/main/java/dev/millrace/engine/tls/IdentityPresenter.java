@@ -10,7 +10,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Presents an {@link Identity} to every peer, whichever CAs the peer names. Any thread. */
+/**
+ * A key manager that presents the same {@link Identity} to every peer, ignoring the peer's list of
+ * accepted CAs. Any thread.
+ */
 final class IdentityPresenter extends X509ExtendedKeyManager {
   private static final String NAME = "millrace";
 

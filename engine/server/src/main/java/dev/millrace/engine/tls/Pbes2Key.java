@@ -76,10 +76,10 @@ final class Pbes2Key {
     };
   }
 
-  /** The hash that PBKDF2's optional parameters name. */
+  /** Reads the hash algorithm from PBKDF2's optional parameters; SHA1 by default. */
   private static String hash(ByteBuffer terms) throws NoSuchAlgorithmException {
     if (terms.hasRemaining() && terms.get(terms.position()) != Der.SEQUENCE) {
-      Der.integer(terms); // the key length, which the cipher implies
+      Der.integer(terms); // skip the key length: the cipher determines it
     }
     if (!terms.hasRemaining()) {
       return "SHA1";

@@ -17,7 +17,10 @@ final class PeerVerifier extends X509ExtendedTrustManager {
     this(authorities, _ -> {});
   }
 
-  /** Calls {@code admitted} for each verified client of an {@link SSLEngine}. */
+  /**
+   * Creates a verifier that passes each accepted client certificate of an {@link SSLEngine} to
+   * {@code admitted}.
+   */
   PeerVerifier(Supplier<Authorities> authorities, Consumer<X509Certificate> admitted) {
     this.authorities = authorities;
     this.admitted = admitted;

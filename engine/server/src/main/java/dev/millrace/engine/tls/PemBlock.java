@@ -64,8 +64,8 @@ record PemBlock(String label, @Nullable String encryption, byte[] content) {
   }
 
   /**
-   * Splits possibly concatenated PEM files into lines. Each part may have a byte-order mark, be in
-   * UTF-16, or lack its final newline.
+   * Splits PEM text into lines. The text may be several concatenated files, each of which may have
+   * a byte-order mark, be in UTF-16, or lack a final newline.
    */
   private static List<String> lines(String text) {
     return JOINT

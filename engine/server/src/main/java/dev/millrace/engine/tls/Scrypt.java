@@ -14,7 +14,10 @@ import javax.crypto.spec.PBEKeySpec;
  * @param parallel p, the number of blocks to mix, which is done sequentially here
  */
 record Scrypt(byte[] salt, int cost, int blockSize, int parallel) {
-  /** Keys that need more memory are rejected, because the server's heap is small. */
+  /**
+   * The memory limit for deriving a key. Costlier scrypt parameters are rejected, because the
+   * server's heap is small.
+   */
   private static final long MEMORY_BYTES_MAX = 64L << 20;
 
   private static final int WORDS = 16;
@@ -69,7 +72,10 @@ record Scrypt(byte[] salt, int cost, int blockSize, int parallel) {
     }
   }
 
-  /** BlockMix: the even parts of the result come before the odd ones. */
+  /**
+   * BlockMix of RFC 7914. The output has the even-numbered 64-byte chunks first, then the
+   * odd-numbered ones.
+   */
   private static void mixBlock(int[] block, int[] scratch) {
     int parts = block.length / WORDS;
     int[] x = new int[WORDS];

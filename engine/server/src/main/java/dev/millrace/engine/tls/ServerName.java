@@ -6,11 +6,11 @@ import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
-/** Server Name Indication (SNI), by which a proxy routes the connections that we open. */
+/** Sets Server Name Indication (SNI) on outgoing connections, so that a proxy can route them. */
 final class ServerName {
   private ServerName() {}
 
-  /** Sends the host with the handshake. Java would do so only for a name that contains a dot. */
+  /** Sends the host name as SNI. By default Java does so only for names that contain a dot. */
   static void indicate(SSLSocket socket, String host) {
     if (isAddress(host)) {
       return;

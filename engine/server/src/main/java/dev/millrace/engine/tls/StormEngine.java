@@ -8,9 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches to BoringSSL during a reconnect storm, because its handshakes need less than half the
- * CPU time. This applies to a port that normally uses Java's engine in case clients have key types
- * that BoringSSL rejects. It requires several verified clients, all with supported keys.
+ * Switches to BoringSSL during a reconnect storm, because BoringSSL's handshakes need less than
+ * half the CPU time.
+ *
+ * <p>By default, a port that asks for client certificates uses Java's engine, since BoringSSL
+ * rejects some key types. The switch is therefore made only after several clients were verified,
+ * all with key types that BoringSSL supports.
  *
  * <p>Threads: any.
  */
@@ -35,7 +38,7 @@ final class StormEngine implements AutoCloseable {
     this.opener = opener;
   }
 
-  /** A client with this certificate was verified. */
+  /** Records a verified client certificate. An unsupported key type rules out BoringSSL. */
   synchronized void verified(X509Certificate client) {
     clients = Math.min(clients + 1, CLIENTS_MIN);
     if (!BoringSslLimits.accepts(client.getPublicKey())) {
@@ -43,7 +46,10 @@ final class StormEngine implements AutoCloseable {
     }
   }
 
-  /** An engine that the caller must release; null if Java's engine has to serve. */
+  /**
+   * Creates a BoringSSL engine, which the caller must release. Returns null if Java's engine must
+   * be used.
+   */
   synchronized @Nullable SSLEngine newEngine() {
     if (state == State.OBSERVING && clients == CLIENTS_MIN) {
       state = State.RULED_OUT;

@@ -8,9 +8,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes session tickets expire. BoringSSL accepts a TLS 1.3 ticket for two days whatever the
- * session timeout is, so the key that encrypts tickets is replaced every half timeout and accepted
- * for one more half. A ticket therefore lasts between half of the timeout and all of it.
+ * Makes session tickets expire by rotating their encryption key. BoringSSL would otherwise accept a
+ * TLS 1.3 ticket for two days, whatever the session timeout. The key is replaced twice per timeout
+ * period, and the previous key is still accepted. A ticket therefore lasts between 50 % and 100 %
+ * of the timeout.
  *
  * <p>Threads: one at a time.
  */
@@ -30,7 +31,7 @@ final class TicketKeys {
     this.periodNanos = TimeUnit.SECONDS.toNanos(timeoutSeconds) / 2;
   }
 
-  /** Called before each handshake, so no timer is needed. */
+  /** Replaces the ticket key if it is due. Called before each handshake, so no timer is needed. */
   void rotateIfDue() {
     long now = (nanoClock.getAsLong() - startNanos) / periodNanos;
     OpenSslSessionTicketKey previous = key;

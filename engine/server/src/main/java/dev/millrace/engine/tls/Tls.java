@@ -31,8 +31,8 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A TLS configuration: the settings and the contents of their files at the time they were read. A
- * renewal reads a new one and closes the old one, which does not affect open connections.
+ * A snapshot of the TLS configuration: the settings, certificates and keys. A reload creates a new
+ * instance and closes the old one. Open connections are not affected.
  *
  * <p>Threads: any.
  */
@@ -41,8 +41,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
 
   static {
     // Disable client-initiated renegotiation, which is unnecessary and costs as much as a new
-    // handshake. Java reads this on first use of its engine; an operator's setting takes
-    // precedence.
+    // handshake. Java reads this property when its TLS engine is first used. An operator's own
+    // value takes precedence.
     String setting = "jdk.tls.rejectClientInitiatedRenegotiation";
     if (System.getProperty(setting) == null) {
       System.setProperty(setting, "true");
@@ -59,7 +59,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
   private final StormEngine storm;
 
   /**
-   * The engine of the TLS port.
+   * The TLS implementation chosen for the TLS port, with the reason.
    *
    * @param boringSsl null for Java's engine
    */
@@ -113,7 +113,10 @@ public final class Tls implements SocketLayer, AutoCloseable {
     storm.verified(client);
   }
 
-  /** A client's key type is unknown until it connects, and BoringSSL must not lock it out. */
+  /**
+   * Whether to avoid BoringSSL because clients may present key types that it rejects. Applies to
+   * {@code tls-engine auto} with client certificates.
+   */
   private static boolean isCautious(ServerTerms terms) {
     return terms.asksForClientCertificates()
         && terms.settings().engine.value() == TlsSettings.Engine.AUTO;
@@ -203,7 +206,10 @@ public final class Tls implements SocketLayer, AutoCloseable {
     }
   }
 
-  /** Java's engine cannot turn resumption off; it can only make sessions short. */
+  /**
+   * Configures session caching for Java's engine. That engine cannot disable resumption, so "off"
+   * means a one-entry, one-second cache.
+   */
   private static void configureSessions(
       @Nullable SSLSessionContext sessions, TlsSettings settings) {
     if (sessions != null) {
@@ -233,7 +239,10 @@ public final class Tls implements SocketLayer, AutoCloseable {
     return spoken.toArray(new String[0]);
   }
 
-  /** For a library with sockets of its own; {@code current} gives the configuration in use. */
+  /**
+   * Returns the TLS keys and settings for a library that opens its own sockets. {@code current}
+   * supplies the active configuration.
+   */
   public static TlsMaterial material(Supplier<Tls> current) {
     SSLParameters parameters = current.get().parameters;
     return new TlsMaterial(
@@ -252,7 +261,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
     return choice.boringSsl() == null ? "java" : "boringssl";
   }
 
-  /** Why that engine was chosen, in one line. */
+  /** A one-line explanation of why BoringSSL or Java's engine was chosen. */
   public String engineReason() {
     return choice.reason();
   }
@@ -268,11 +277,14 @@ public final class Tls implements SocketLayer, AutoCloseable {
   public SSLEngine serverEngine() {
     BoringSsl boringSsl = boringSsl();
     SSLEngine engine = boringSsl == null ? null : boringSsl.newEngine();
-    // A connection that races with a renewal may find the native context closed.
+    // Also fall back to Java's engine if a concurrent certificate reload has closed the BoringSSL
+    // context.
     return engine == null ? javaEngine() : engine;
   }
 
-  /** As {@link #serverEngine}, while handshakes queue up: see {@link StormEngine}. */
+  /**
+   * Like {@link #serverEngine}, for use when many handshakes are queued: see {@link StormEngine}.
+   */
   public SSLEngine stormEngine() {
     SSLEngine engine = storm.newEngine();
     return engine == null ? serverEngine() : engine;
@@ -317,7 +329,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   private SSLSocket over(Socket plain, SSLContext side) throws IOException {
-    // Java finds a session to resume by this name, and then sends that session's server name.
+    // Use the configured host name. Java looks up resumable sessions by this name, and reuses the
+    // session's SNI.
     String peer = hostOf(plain);
     SSLSocket socket =
         (SSLSocket) side.getSocketFactory().createSocket(plain, peer, plain.getPort(), false);

@@ -4,7 +4,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The dates of certificates. */
+/** Checks the validity periods of certificates. */
 final class Validity {
   private Validity() {}
 
@@ -20,7 +20,10 @@ final class Validity {
     return !now.isBefore(start(certificate)) && !now.isAfter(end(certificate));
   }
 
-  /** What is wrong with its dates, as in "the certificate 'CN=x' expired at …". */
+  /**
+   * Describes a certificate that is expired or not yet valid, as in "the certificate 'CN=x' expired
+   * at …".
+   */
   static Optional<String> fault(X509Certificate certificate, Instant now) {
     if (isValid(certificate, now)) {
       return Optional.empty();

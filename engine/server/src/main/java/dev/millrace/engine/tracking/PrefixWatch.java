@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A BCAST prefix, its subscribed clients, and the keys changed since the last invalidation.
- * Invalidations are sent once per executor round, with each key listed once.
+ * Invalidations are sent once per executor loop iteration, with each key listed once.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,7 +19,7 @@ final class PrefixWatch {
   final byte[] prefix;
   final Set<Client> clients = new LinkedHashSet<>();
 
-  /** The changed keys in byte order, each with the client that changed it first. */
+  /** The changed keys in byte order, each with the client that changed it last. */
   final Map<byte[], @Nullable Client> changed = new TreeMap<>(Arrays::compareUnsigned);
 
   /** Set when there were too many changed keys to store; all keys are then invalidated. */

@@ -28,15 +28,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Client-side caching. Records which clients have read each key, and sends them one invalidation
- * when it changes. In BCAST mode, all changes under a client's prefixes are sent at the end of each
- * round.
+ * Implements key tracking for client-side caching. Records which clients have read each key, and
+ * sends them one invalidation when the key changes. In BCAST mode, all changes under a client's
+ * prefixes are sent at the end of each executor loop iteration.
  *
- * <p>A client gets the invalidation for its own write after that command's reply. Invalidations are
- * pushes in RESP3; a RESP2 client gets them as Pub/Sub messages when it is a redirect target. At
- * most {@code tracking-table-max-keys} keys are tracked (L7); beyond that, random keys are evicted
- * and invalidated. Pending invalidations are limited to a share of the heap, beyond which all keys
- * are invalidated.
+ * <p>A client gets the invalidation for its own write after that command's reply. RESP3 clients get
+ * push messages, and a RESP2 redirect target gets Pub/Sub messages.
+ *
+ * <p>At most {@code tracking-table-max-keys} keys are tracked (law L7). Beyond that, random keys
+ * are invalidated and no longer tracked. If pending invalidations exceed their share of the heap,
+ * they are replaced by one invalidation of all keys.
  *
  * <p>Owned by: executor thread.
  */
@@ -55,17 +56,20 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   private ReaderTable readers;
   private final ArrayDeque<ReaderTable> retired = new ArrayDeque<>();
 
-  /** Sorted in byte order; each char of a key is one byte. */
+  /** The BCAST prefixes, sorted in byte order. Each char of a map key represents one byte. */
   private final Map<String, PrefixWatch> prefixes = new TreeMap<>();
 
   private boolean prefixesChanged;
   private int tracking;
   private boolean scriptHasRead;
 
-  /** Invalidations for the current client, deferred to the end of its unit; null means all keys. */
+  /**
+   * The keys to invalidate for the current client once its command or transaction ends. A null
+   * element means all keys.
+   */
   private final List<byte @Nullable []> pending = new ArrayList<>();
 
-  /** The total size of the changed keys copied to the heap in this round. */
+  /** The total size of the changed keys copied to the heap in this executor loop iteration. */
   private long copiedBytes;
 
   private final Frame keys = new Frame();
@@ -173,7 +177,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     if (state == null) {
       return;
     }
-    // Redis 7.0 tracks the declared keys of a script that has read anything.
+    // In Redis 7.0, if a script reads any key, all of its declared keys are tracked.
     boolean reads = command.showsItself() ? scriptHasRead : command.has(CommandFlag.READONLY);
     scriptHasRead &= !command.showsItself();
     if (reads) {
@@ -225,8 +229,8 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   }
 
   /**
-   * Evicts a bounded number of keys above the limit. The excess is large only after the limit was
-   * lowered.
+   * Evicts a bounded number of tracked keys if the table exceeds {@code tracking-table-max-keys}.
+   * One call is enough unless that limit was just lowered.
    *
    * @return whether the table is still over the limit
    */
@@ -271,13 +275,17 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
         watch.allChanged = true;
         watch.changed.clear();
       } else {
-        // NOLOOP spares only the last writer.
+        // Record the key's last writer, because NOLOOP suppresses the invalidation only for that
+        // client.
         watch.changed.put(copy, call.current());
       }
     }
   }
 
-  /** Copies a key to the heap; null if this round's copies exceed their share of the heap. */
+  /**
+   * Copies a key to the heap. Returns null once the copies in this executor loop iteration exceed
+   * the {@link HeapShare}.
+   */
   private byte @Nullable [] copy(long key, int length) {
     copiedBytes += length;
     return HeapShare.holds(copiedBytes) ? Memory.bytes(key, length) : null;
@@ -335,7 +343,8 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   }
 
   /**
-   * Sends the current client invalidations for keys evicted before its command, ahead of the reply.
+   * Called after keys were evicted ahead of a command. Sends the current client's invalidations at
+   * once, before the command's reply.
    */
   public void keysEvicted() {
     Client client = call.current();
@@ -348,7 +357,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     if (pending.isEmpty()) {
       return;
     }
-    // Send them even if the client turned tracking off in the same transaction.
+    // Send the invalidations even if the client turned tracking off in the same transaction.
     TrackingState told = state == null ? new TrackingState() : state;
     for (byte @Nullable [] key : pending) {
       if (key == null) {
@@ -361,7 +370,10 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     pending.clear();
   }
 
-  /** Sends a client the invalidations for its own writes at the end of its unit. */
+  /**
+   * Sends a client the invalidations for its own writes, after its command or transaction has
+   * replied.
+   */
   public void unitEnded(Client client) {
     TrackingState state = of(client);
     sendPending(client, state);
@@ -371,7 +383,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     }
   }
 
-  /** Sends the BCAST invalidations at the end of a round. */
+  /** Sends the BCAST invalidations at the end of an executor loop iteration. */
   public void roundEnded() {
     copiedBytes = 0;
     if (!prefixesChanged) {
@@ -456,7 +468,10 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     return Arrays.equals(one, 0, shorter, other, 0, shorter);
   }
 
-  /** Incrementally frees entries after a flush or a lowered limit. */
+  /**
+   * Incrementally frees tracking entries after a database flush, or after {@code
+   * tracking-table-max-keys} was lowered.
+   */
   @Override
   public boolean run(long nowMillis) {
     boolean beyondLimit = keepWithinLimit();

@@ -26,7 +26,7 @@ public final class TrackingState {
   /** The client ID of the redirect target; 0 for no redirect. */
   long redirect;
 
-  /** Sorted in byte order. */
+  /** The client's BCAST prefixes, sorted in byte order. */
   final List<PrefixWatch> prefixes = new ArrayList<>();
 
   /** The client ID of the redirect target; 0 for no redirect. */

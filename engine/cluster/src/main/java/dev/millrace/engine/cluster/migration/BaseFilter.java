@@ -18,7 +18,7 @@ import java.util.BitSet;
  * Converts the keys of selected slots in a master's RDB to commands: RESTORE for a small value, and
  * {@link ValueParts several commands} for a large one. Other keys are skipped without decoding.
  *
- * <p>Owned by: the thread that reads the source.
+ * <p>Owned by: the thread that reads from the migration source.
  */
 final class BaseFilter implements RdbVisitor, AutoCloseable {
   /** A collection with more elements is split across several commands. */

@@ -17,9 +17,10 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * The slots whose keys on this node are copies of another master's: an import has not finished, or
- * the slots have moved away and their keys are not deleted yet. {@link CopyMarks} record them in
- * the dataset, for a restart, a promoted replica and a restore.
+ * Tracks the slots that another master owns but whose keys also exist on this node. Such copies
+ * exist during an import, and after a slot has moved away until its keys are deleted. Marker keys
+ * ({@link CopyMarks}) record these slots in the dataset, so that the information survives a
+ * restart, a failover or a restore.
  *
  * <p>Owned by: executor thread.
  */
@@ -42,17 +43,17 @@ public final class Copies implements AutoCloseable {
     keyspace.slots().copies(slots);
   }
 
-  /** Whether the keys of a slot are copies. */
+  /** Whether this node's keys in the slot are only copies of another master's keys. */
   public boolean has(int slot) {
     return slots.get(slot);
   }
 
-  /** Returns all slots that hold copies. */
+  /** Returns all slots whose local keys are copies of another master's keys. */
   BitSet all() {
     return (BitSet) slots.clone();
   }
 
-  /** Marks the current and future keys of these slots as copies. */
+  /** Marks the current and future keys of these slots as copies of another master's keys. */
   public void keep(BitSet copied) {
     List<byte[]> command = new ArrayList<>(List.of(MSET));
     for (SlotRange range : SlotRange.of(copied)) {
@@ -63,7 +64,7 @@ public final class Copies implements AutoCloseable {
     slots.or(copied);
   }
 
-  /** Unmarks these slots, because this node now owns their keys. */
+  /** Deletes the marker keys of these slots, because this node now owns the slots. */
   void end(BitSet whole) {
     List<byte[]> command = new ArrayList<>(List.of(DEL));
     SlotRange.of(whole).forEach(range -> command.add(CopyMarks.name(range.first())));
@@ -83,7 +84,10 @@ public final class Copies implements AutoCloseable {
     }
   }
 
-  /** Whether the marker keys still exist, which shows that there was no flush. */
+  /**
+   * Whether the marker keys of these slots still exist. A FLUSHALL or FLUSHDB would have deleted
+   * them.
+   */
   boolean areMarked(BitSet copied) {
     return SlotRange.of(copied).stream().allMatch(range -> marking(range.first()) != 0);
   }
@@ -96,12 +100,14 @@ public final class Copies implements AutoCloseable {
     return keyspace.database(0).present(name.address(), mark.length, hash);
   }
 
-  /** Sets the callback that stops the copying of a slot before {@link #forget} empties it. */
+  /**
+   * Sets the callback that aborts a slot's import before {@link #forget} deletes the slot's keys.
+   */
   void onForget(IntConsumer listener) {
     beforeForget = listener;
   }
 
-  /** Deletes all keys of a slot at once, if they are copies. */
+  /** Deletes all keys of a slot at once, if they are copies of another master's keys. */
   public void forget(int slot) {
     beforeForget.accept(slot);
     while (slots.get(slot)) {
@@ -110,8 +116,8 @@ public final class Copies implements AutoCloseable {
   }
 
   /**
-   * Deletes a batch of a slot's keys, the marker key last. Callers must start with the highest
-   * slot, so that a range's marker outlives its keys.
+   * Deletes a batch of a slot's keys, leaving the marker key for last. Callers must go from the
+   * highest slot down, because a range's marker key is in its lowest slot and must be deleted last.
    *
    * @return whether to call again
    */

@@ -14,12 +14,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes batches of commands from the source reader thread to the executor, which runs one batch
- * per round so that clients are served in between.
+ * Passes command batches of a slot import to the executor. The executor runs one batch per loop
+ * iteration, so that clients are served in between.
  *
- * <p>L7: the reader blocks once a few batches are queued.
+ * <p>The queue is bounded (law L7): the producer blocks once a few batches are waiting.
  *
- * <p>Owned by: the source reader thread, unless noted otherwise.
+ * <p>Owned by: the thread that reads from the migration source, unless noted otherwise.
  */
 final class Delivery {
   private static final int PORTIONS = 8;
@@ -27,7 +27,10 @@ final class Delivery {
   /** The retry interval while batches are held back because the journal or replicas lag. */
   private static final long POLL_MILLIS = 1;
 
-  /** Either a batch, or the source offset that is reached once the preceding batches have run. */
+  /**
+   * A queue entry: either a command batch, or a source replication offset to record once the
+   * earlier batches have run.
+   */
   private record Step(@Nullable RequestBuffer portion, long offset) {}
 
   private final TargetNode target;
@@ -68,7 +71,7 @@ final class Delivery {
     }
   }
 
-  /** Advances the applied source offset once all queued batches have run. */
+  /** Records {@code streamOffset} as applied, once all queued batches have run. */
   void reached(long streamOffset) {
     if (left.get() == 0) {
       offset = streamOffset;
@@ -146,7 +149,7 @@ final class Delivery {
     }
   }
 
-  /** The source offset applied so far. Any thread. */
+  /** The migration source's replication offset up to which writes are applied here. Any thread. */
   long offset() {
     if (left.get() > 0) {
       submit();
@@ -154,14 +157,14 @@ final class Delivery {
     return offset;
   }
 
-  /** Any thread. */
+  /** Schedules {@link #runNext} on the executor, unless it is already scheduled. Any thread. */
   private void submit() {
     if (submitted.compareAndSet(false, true)) {
       target.execute(this::runNext);
     }
   }
 
-  /** Executor thread. */
+  /** Runs the next queued batch, unless writes must wait. Executor thread. */
   private void runNext() {
     submitted.set(false);
     if (closed || !target.hasRoom()) {

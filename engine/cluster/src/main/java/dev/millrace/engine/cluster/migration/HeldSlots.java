@@ -9,7 +9,7 @@ import dev.millrace.engine.pipeline.SlotCheck;
 import dev.millrace.engine.protocol.Request;
 
 /**
- * Makes writes wait while their slot changes its owner.
+ * Pauses writes to a slot while its ownership is being transferred.
  *
  * <p>Owned by: executor thread.
  */
@@ -17,7 +17,7 @@ public final class HeldSlots implements HeldWrites {
   private final SlotCheck slots;
   private final Handoffs handoffs;
 
-  /** Pauses the writes that {@code handoffs} names. */
+  /** Pauses writes to the slots that {@code handoffs} reports as paused. */
   public HeldSlots(SlotCheck slots, Handoffs handoffs) {
     this.slots = slots;
     this.handoffs = handoffs;
@@ -28,7 +28,10 @@ public final class HeldSlots implements HeldWrites {
     return handoffs.isActive();
   }
 
-  /** A command without keys, or a script, may write to any slot. */
+  /**
+   * Whether this write must wait. Scripts and keyless writes always wait, because they may touch
+   * any slot.
+   */
   @Override
   public boolean has(Client client, Request request, Command command) {
     int slot = slots.slot(client, request, command);

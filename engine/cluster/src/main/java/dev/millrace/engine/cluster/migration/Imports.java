@@ -56,8 +56,8 @@ public final class Imports {
   }
 
   /**
-   * Fails the import of a slot that was set to IMPORTING, because further replicated writes would
-   * mix with the keys sent by MIGRATE.
+   * Fails a running CLUSTER MIGRATION import if SETSLOT IMPORTING is used on one of its slots. The
+   * import's writes would otherwise mix with the keys sent by MIGRATE.
    */
   private void failImportOf(int slot) {
     if (current != null
@@ -129,7 +129,7 @@ public final class Imports {
       throw new CommandError("ERR all slots must belong to the same other master");
     }
     if (slots.stream().anyMatch(slot -> cluster.slots().comingFrom(slot) != null)) {
-      // The import would start by deleting the keys that MIGRATE has brought here.
+      // Refuse, because the import would first delete the keys that MIGRATE has already moved here.
       throw new CommandError(
           "ERR a slot is being imported with MIGRATE; finish that with redis-cli --cluster fix");
     }

@@ -6,11 +6,11 @@ import java.util.BitSet;
 import java.util.concurrent.Executor;
 
 /**
- * Deletes obsolete copies of keys. These remain when slots move to another master, or when an
- * import is cancelled or interrupted by a restart or failover.
+ * Deletes this node's leftover keys in slots that another master owns. Such keys remain after a
+ * slot moves away, or after an import is cancelled or interrupted by a restart or failover.
  *
- * <p>A copy may be the only one, so it is retained until the slot's master, or its shard, is
- * certain to keep the slot. Clients cannot see it meanwhile.
+ * <p>The leftover keys may be the only copy, so they are kept until the owning shard is certain to
+ * keep the slot. Clients cannot see them meanwhile.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,7 +19,10 @@ final class Leftovers {
   private final Copies copies;
   private final Executor executor;
 
-  /** Slots whose ownership check has started; {@code certain} holds the confirmed ones. */
+  /**
+   * The slots whose owner is being confirmed. Once confirmed, a slot is also added to {@code
+   * certain}.
+   */
   private final BitSet asked = new BitSet();
 
   private final BitSet certain = new BitSet();
@@ -56,7 +59,10 @@ final class Leftovers {
     }
   }
 
-  /** Removes the leftover markers of slots that this node now owns. */
+  /**
+   * Deletes the marker keys of slots that this node now owns, so that their data is not treated as
+   * leftover.
+   */
   private void unmarkOwnedSlots(BitSet left) {
     BitSet ours = cluster.slots().of(cluster.nodes().self());
     ours.and(left);
@@ -85,7 +91,7 @@ final class Leftovers {
     about.stream()
         .filter(slot -> cluster.slots().owner(slot) == owner && asked.get(slot))
         .forEach(certain::set);
-    // The remaining slots have changed owner and will be checked again.
+    // The unconfirmed slots have changed owner meanwhile, so check them again.
     about.andNot(certain);
     asked.andNot(about);
   }

@@ -14,13 +14,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * CLUSTER MIGRATION as in Redis 8.4: IMPORT, STATUS and CANCEL on the target. The target sends HOLD
- * and RESERVE to the source ({@link Handoffs}).
+ * Implements CLUSTER MIGRATION. As in Redis 8.4, clients send IMPORT, STATUS and CANCEL to the
+ * target node. HOLD and RESERVE are internal subcommands that the target sends to the source node
+ * ({@link Handoffs}).
  *
  * <p>Owned by: executor thread.
  */
 public final class MigrationCommand implements CommandHandler {
-  /** Leaves room, so that no later epoch overflows. */
+  /**
+   * The highest config epoch that RESERVE accepts, low enough that later increments cannot
+   * overflow.
+   */
   private static final long EPOCH_MAX = Long.MAX_VALUE / 2;
 
   private final Cluster cluster;
@@ -45,7 +49,10 @@ public final class MigrationCommand implements CommandHandler {
     }
   }
 
-  /** IMPORT [REPLICA] first last …: REPLICA reads from a replica to offload the source master. */
+  /**
+   * Handles {@code IMPORT [REPLICA] first last …}. With REPLICA, the data is read from a replica to
+   * offload the source master.
+   */
   private void begin(Call call) {
     boolean fromReplica = call.text(3).equalsIgnoreCase("replica");
     BitSet slots = slots(call, fromReplica ? 4 : 3);
@@ -70,7 +77,10 @@ public final class MigrationCommand implements CommandHandler {
     return slots;
   }
 
-  /** HOLD millis first last …: pauses writes, or resumes them with 0; replies with the offset. */
+  /**
+   * Handles {@code HOLD millis first last …}: pauses writes to the slots, or resumes them if millis
+   * is 0. Replies with the replication offset.
+   */
   private void hold(Call call) {
     long millis = call.longArgument(3);
     BitSet slots = slots(call, 4);
@@ -83,7 +93,10 @@ public final class MigrationCommand implements CommandHandler {
     call.reply().integer(imports.offset());
   }
 
-  /** RESERVE millis epoch: extends the pause, and allows a claim with that epoch. */
+  /**
+   * Handles {@code RESERVE millis epoch}: extends the write pause, and lets the target take over
+   * the slots with that config epoch.
+   */
   private void reserve(Call call) {
     long epoch = call.argc() == 5 ? call.longArgument(4) : -1;
     if (epoch < 0 || epoch > EPOCH_MAX) {

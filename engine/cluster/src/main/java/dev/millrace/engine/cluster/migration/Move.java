@@ -24,25 +24,28 @@ import org.slf4j.LoggerFactory;
 final class Move implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Move.class);
 
-  /** The source resumes writes by itself after this long. */
+  /** The length of the write pause on the source node, which then resumes writes automatically. */
   private static final long PAUSE_MILLIS = Handoffs.PAUSE_MILLIS_MAX;
 
   /**
-   * The slots are claimed in the first half of the pause, leaving the second half for the claim to
-   * propagate.
+   * The deadline for taking over the slots: half of the write pause. The other half lets the
+   * ownership change propagate.
    */
   private static final long CLAIM_MILLIS = PAUSE_MILLIS / 2;
 
-  /** Writes are paused only if this node can catch up with the source within this time. */
+  /** The source's writes are paused only once this node can catch up within this time. */
   private static final long CLOSE_MILLIS = 20;
 
-  /** Writes are paused only if this node's replicas acknowledge within this time. */
+  /** The source's writes are paused only once this node's replicas acknowledge within this time. */
   private static final long REPLICAS_MILLIS = PAUSE_MILLIS / 4;
 
   private static final long QUORUM_MILLIS = 2_000;
   private static final long POLL_MILLIS = 50;
 
-  /** Retries are spread over this time, so that competing imports do not collide again. */
+  /**
+   * The maximum random delay before a retry. The jitter keeps competing imports from colliding
+   * again.
+   */
   private static final long RETRY_MILLIS_MAX = 500;
 
   private static final String REPLICAS_BEHIND =
@@ -174,7 +177,8 @@ final class Move implements Runnable {
       Thread.sleep(POLL_MILLIS);
       return;
     }
-    // Until the link is up, the feed's offset may refer to another master's stream.
+    // Wait for the link and the initial copy. Before that, the applied offset may refer to a
+    // previous master's stream.
     if (!open.isConnected() || !feed.hasBase()) {
       if (open.state() == MasterLink.State.SYNC) {
         retries.progressed(nowMillis());
@@ -212,7 +216,9 @@ final class Move implements Runnable {
     return open;
   }
 
-  /** Whether this node and its replicas are close enough to the source for a short pause. */
+  /**
+   * Whether this node and its replicas lag the source so little that the write pause will be short.
+   */
   private boolean isCaughtUp(SourceQuestions asked) throws IOException, InterruptedException {
     long end = asked.offset();
     boolean applied = isApplied(end, nowMillis() + CLOSE_MILLIS);
@@ -251,9 +257,9 @@ final class Move implements Runnable {
   }
 
   /**
-   * Runs the handoff.
+   * Pauses the source's writes, catches up, and takes ownership of the slots.
    *
-   * @throws IOException when it has to be retried
+   * @throws IOException if the handoff must be retried
    */
   private void takeOver(Source owner, SourceQuestions asked)
       throws IOException, InterruptedException {
@@ -288,7 +294,8 @@ final class Move implements Runnable {
     long pausedUntil = keepPaused(decided, asked, startMillis + PAUSE_MILLIS);
     long decidedMillis = nowMillis();
     if (decided.join() == Outcome.LOST) {
-      // Writes that the source made after the claim were not applied here.
+      // Copy everything again, because this node stopped applying the source's writes when it tried
+      // to take over.
       throw copyAgain("the source kept the slots under a greater epoch");
     }
     task.writesHeld(decidedMillis - startMillis);
@@ -307,8 +314,8 @@ final class Move implements Runnable {
   }
 
   /**
-   * Extends the source's write pause until the claim is decided. Returns the time up to which the
-   * pause is known to be continuous.
+   * Keeps extending the source's write pause until the slots' owner is decided. Returns the time up
+   * to which writes are known to be paused without a gap.
    */
   private long keepPaused(CompletableFuture<Outcome> decided, SourceQuestions asked, long until)
       throws InterruptedException {

@@ -22,11 +22,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Replicates the MIGRATING and IMPORTING states ({@link OpenSlots}). They travel in the replication
- * stream, so a replica knows a slot's state before it applies the first DEL of a MIGRATE.
+ * Replicates the MIGRATING and IMPORTING slot states ({@link OpenSlots}). The states travel in the
+ * replication stream, so a replica knows a slot's state before it applies the first DEL of a
+ * MIGRATE.
  *
- * <p>Valkey replicates CLUSTER SETSLOT itself, which a Redis replica logs as a critical error. So
- * the state is sent as the argument of a PING, which every reader of the stream ignores.
+ * <p>Each state is sent as the argument of a PING, which stock servers ignore. Replicating CLUSTER
+ * SETSLOT, as Valkey does, would make a Redis replica log a critical error.
  *
  * <p>Owned by: executor thread.
  */
@@ -59,7 +60,10 @@ public final class OpenSlotsFeed {
     }
   }
 
-  /** Repeats all states for a replica that has connected, because an RDB does not hold them. */
+  /**
+   * Resends all MIGRATING and IMPORTING states when a new replica comes online, because an RDB does
+   * not contain them.
+   */
   public void tick() {
     LinkStatus link = server.role().link();
     if (link != null) {
@@ -108,8 +112,8 @@ public final class OpenSlotsFeed {
   }
 
   /**
-   * Handles a PING tagged with {@link #MESSAGES}. A PING sent by this master is propagated as an
-   * effect, which preserves its order among the writes of a transaction.
+   * Handles a PING that carries a slot state ({@link #MESSAGES}). A replica applies the state. A
+   * master propagates the PING like a write, which keeps it in order within a transaction.
    */
   public void ping(Call call) {
     if (sending) {
@@ -128,14 +132,18 @@ public final class OpenSlotsFeed {
     }
   }
 
-  /** Runs CLUSTER SYNCSLOTS, by which a stock master reports its atomic migrations. */
+  /**
+   * Handles CLUSTER SYNCSLOTS, with which a Redis or Valkey master tells its replicas about atomic
+   * slot migrations.
+   */
   public void syncSlots(Call call) {
     SlotDeletion.syncSlots(call);
     String arguments =
         IntStream.range(2, call.argc()).mapToObj(call::text).collect(Collectors.joining(" "));
     LinkStatus link = server.role().link();
     if (link == null) {
-      // The AOF is being loaded, and may hold the imports of an earlier master.
+      // During AOF replay, only remove finished imports, because the AOF may describe an earlier
+      // master's imports.
       cluster.masterImports().removeIfEnded(arguments);
     } else {
       noteFullSync(link);

@@ -12,7 +12,7 @@ final class Retries {
   static final int COPIES_MAX = 5;
   static final long STALLED_MILLIS_MAX = 60_000;
 
-  /** Errors that only an operator can repair. */
+  /** Matches the errors that are not retried, because only an operator can fix them. */
   private static final Pattern PERMANENT =
       Pattern.compile(
           "NOPERM|NOAUTH|WRONGPASS|Unable to AUTH|does not support|\\d is being migrated");

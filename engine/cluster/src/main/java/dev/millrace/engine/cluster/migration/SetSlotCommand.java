@@ -21,7 +21,7 @@ public final class SetSlotCommand implements CommandHandler {
   /**
    * Creates the command.
    *
-   * @param saved wraps a change, so that the reply follows when nodes.conf is saved
+   * @param saved wraps a handler so that its reply waits until nodes.conf is saved
    */
   public SetSlotCommand(
       SlotChanges changes, UnaryOperator<CommandHandler> saved, Supplier<OpenSlotsFeed> feed) {

@@ -8,7 +8,7 @@ public interface SlotFinder {
   /** The request has no keys. */
   int NONE = -1;
 
-  /** Keys in several slots. */
+  /** The request has keys in several slots. */
   int SEVERAL = -2;
 
   /** The slot, {@link #NONE} or {@link #SEVERAL}. */

@@ -20,11 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consumes the replication stream of a migration's source, which sees this node as an ordinary
- * replica. Only writes to the migrating slots are applied. A broken link resumes at its last
- * offset.
+ * Consumes the replication stream of a slot migration's source node. The source sees this node as
+ * an ordinary replica, but only writes to the migrating slots are applied here. After a disconnect,
+ * the stream resumes at its last offset.
  *
- * <p>Owned by: the link's thread; any thread may read the status.
+ * <p>Owned by: the replication link's thread; any thread may read the status.
  */
 final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SourceFeed.class);
@@ -55,7 +55,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
                   "The migration source was flushed, so the slots imported from it are emptied too");
               delivery.finish();
               target.begin(slots);
-              // Empty slots are a complete copy of an empty source.
+              // The source is now empty, so the emptied slots count as fully copied.
               target.hasBase();
             });
   }
@@ -75,12 +75,14 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     return copies.get();
   }
 
-  /** Makes the next link start with a full sync. Only while there is no link. */
+  /**
+   * Makes the next connection to the source start with a full sync. Call only while disconnected.
+   */
   void discard() {
     hasBase = false;
   }
 
-  /** The source offset applied so far. */
+  /** The source node's replication offset up to which writes are applied here. */
   long offset() {
     return delivery.offset();
   }
@@ -92,7 +94,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
 
   @Override
   public MasterLink.Position position(MasterLink link) {
-    // Commands that were filtered but not applied would be missing after a partial resync.
+    // Force a full sync if a received command failed to apply, because a partial resync would not
+    // resend it.
     if (!delivery.drain()) {
       hasBase = false;
     }
@@ -109,7 +112,10 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
             open.askForHello(), target.config().persistence.jsonSourceDialect.value()));
   }
 
-  /** Never rolls back: if this node is ahead of the source's successor, it does a full sync. */
+  /**
+   * Keeps the position unchanged, without a rollback. If the source fails over to a node that is
+   * behind this position, a full sync follows.
+   */
   @Override
   public MasterLink.Position meet(MasterLink link, MasterLink.Position here, MasterHistory master) {
     return here;

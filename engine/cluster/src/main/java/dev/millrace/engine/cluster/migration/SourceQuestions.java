@@ -15,8 +15,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The target's control connection to the source, separate from replication. A Millrace source
- * pauses writes to the migrating slots; a stock source can only pause all writes.
+ * The importing node's control connection to a slot migration's source, separate from the
+ * replication link. A Millrace source pauses only writes to the migrating slots; a stock source can
+ * only pause all writes.
  *
  * <p>Owned by: the migration thread, which blocks on the replies.
  */
@@ -32,7 +33,7 @@ final class SourceQuestions implements AutoCloseable {
   /** The detected capabilities of the source. */
   private enum Kind {
     MILLRACE,
-    /** An earlier Millrace release, which has HOLD but not RESERVE. */
+    /** An earlier Millrace release, which supports CLUSTER MIGRATION HOLD but not RESERVE. */
     WITHOUT_FENCING,
     STOCK
   }
@@ -56,7 +57,10 @@ final class SourceQuestions implements AutoCloseable {
     }
   }
 
-  /** The source's replication offset. Only while writes are not paused. */
+  /**
+   * Asks for the source's replication offset. Do not call while writes are paused, because the
+   * request would resume them.
+   */
   long offset() throws IOException {
     OptionalLong offset = askMillrace(hold(0));
     return offset.isPresent() ? offset.getAsLong() : offsetFromInfo();
@@ -73,7 +77,10 @@ final class SourceQuestions implements AutoCloseable {
     return Long.parseLong(found.group(1));
   }
 
-  /** Returns empty if the source does not support the request. */
+  /**
+   * Sends a Millrace-specific request and returns its integer reply; empty if the source does not
+   * support it.
+   */
   private OptionalLong askMillrace(String... request) throws IOException {
     if (kind == Kind.STOCK) {
       return OptionalLong.empty();
@@ -105,7 +112,10 @@ final class SourceQuestions implements AutoCloseable {
     return offsetFromInfo();
   }
 
-  /** Extends the pause, and tells the source the epoch of the coming claim. */
+  /**
+   * Extends the write pause, and tells the source the config epoch with which this node will take
+   * over the slots.
+   */
   void reserve(long epoch, long millis) throws IOException {
     OptionalLong reply =
         askMillrace("CLUSTER", "MIGRATION", "RESERVE", Long.toString(millis), Long.toString(epoch));
@@ -114,7 +124,7 @@ final class SourceQuestions implements AutoCloseable {
     }
   }
 
-  /** Extends the pause after {@link #reserve}. */
+  /** Extends the source's write pause. Call after {@link #reserve}. */
   void extendPause(long millis) throws IOException {
     if (isFenced()) {
       reserve(0, millis);
@@ -123,12 +133,18 @@ final class SourceQuestions implements AutoCloseable {
     }
   }
 
-  /** Whether the source makes a late claim fail. */
+  /**
+   * Whether the source supports fencing, which makes a slot takeover fail once the write pause has
+   * expired.
+   */
   boolean isFenced() {
     return kind == Kind.MILLRACE;
   }
 
-  /** Stock servers lack the command or expect different arguments. */
+  /**
+   * Whether the error reply shows that the server lacks the command or expects different arguments,
+   * as stock servers do.
+   */
   private static boolean isUnknown(String answer) {
     return answer.matches("(?i)-ERR (unknown|syntax|wrong number).*");
   }
@@ -143,7 +159,10 @@ final class SourceQuestions implements AutoCloseable {
     return words.toArray(String[]::new);
   }
 
-  /** A stock source's pause is left to expire: CLIENT UNPAUSE would end another importer's too. */
+  /**
+   * Resumes writes on a Millrace source. On a stock source the pause is left to expire, because
+   * CLIENT UNPAUSE would also end another importer's pause.
+   */
   void resumeWrites() throws IOException {
     OptionalLong _ = askMillrace(hold(0));
   }

@@ -4,7 +4,10 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.ConfiguredLink;
 import dev.millrace.engine.net.SocketLayer;
 
-/** Settings for the link to a migration's source, which never skips the RDB. Any thread. */
+/**
+ * Settings for the replication link to a slot migration's source. Unlike a replica's link, it never
+ * uses {@code sync-less} to skip the RDB. Any thread.
+ */
 final class SourceSettings extends ConfiguredLink {
   SourceSettings(Config config, SocketLayer layer) {
     super(config, layer);

@@ -18,7 +18,7 @@ import java.util.BitSet;
  * forwarded atomically once it is complete, so a broken stream can resume from {@link #offset}
  * without applying anything twice.
  *
- * <p>Owned by: the thread that reads the source.
+ * <p>Owned by: the thread that reads from the migration source.
  */
 final class StreamFilter implements AutoCloseable {
   private static final int UNIT_BYTES = 4096;
@@ -150,7 +150,10 @@ final class StreamFilter implements AutoCloseable {
     }
   }
 
-  /** Libraries are added and replaced, but never deleted: the target's own slots may use them. */
+  /**
+   * Forwards FUNCTION LOAD and RESTORE. Library deletions are not forwarded, because this node may
+   * use the libraries for its own slots.
+   */
   private void takeFunction(Request request) {
     if (request.is(1, LOAD)) {
       int code = request.argc() - 1;

@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the migration threads access to the importing node. Their work runs on the executor in
- * short slices, leaving clients at least half of its time.
+ * Gives the slot migration threads access to the importing node. Their work runs on the executor in
+ * short steps, so that clients keep at least half of the executor's time.
  *
  * <p>Threads: any but the executor, unless noted otherwise.
  */
@@ -39,8 +39,9 @@ final class TargetNode {
   private final Copies copies;
   private volatile JsonDialect sourceDialect = JsonDialect.UNKNOWN;
 
-  // Executor thread only. whole: the source's RDB and all later commands were applied. claimed:
-  // this node has claimed the slots. over: the migration has ended.
+  // Executor thread only. 'whole' is true if the source's RDB and all later writes were applied.
+  // 'claimed' is true once this node has announced that it owns the slots. 'over' is true once the
+  // migration has ended.
   private boolean whole;
   private boolean claimed;
   private boolean over;
@@ -85,7 +86,10 @@ final class TargetNode {
     });
   }
 
-  /** Whether the slots are claimed, so that it is too late to cancel. Executor thread. */
+  /**
+   * Whether this node has announced ownership of the slots, after which the import cannot be
+   * cancelled. Executor thread.
+   */
   boolean hasClaimed() {
     return claimed;
   }
@@ -131,12 +135,15 @@ final class TargetNode {
     return new ReplicaOf(node.address().ip(), port);
   }
 
-  /** Runs a task between two rounds of the executor. */
+  /** Submits a task to the executor without waiting for it. */
   void execute(Runnable work) {
     executor.submit(work);
   }
 
-  /** Whether the stream may grow: there is room, and no failover is under way. Executor thread. */
+  /**
+   * Whether imported writes may be applied now: the replication stream has room, and writes are not
+   * paused. Executor thread.
+   */
   boolean hasRoom() {
     return over || (server.replication().hasRoom() && !server.clients().pauses().holdsWrites());
   }
@@ -144,8 +151,8 @@ final class TargetNode {
   /**
    * Applies a batch of the source's writes. Executor thread.
    *
-   * @throws CancellationException once the slots are claimed, because the source then deletes its
-   *     copies, and those deletions must not be applied here
+   * @throws CancellationException once this node has taken over the slots. The source then deletes
+   *     the migrated keys, and those deletions must not be applied here.
    */
   void run(RequestBuffer portion) {
     requireActive();
@@ -180,7 +187,7 @@ final class TargetNode {
     }
   }
 
-  /** There is more data than {@code maxmemory} allows. */
+  /** Thrown when the imported keys exceed {@code maxmemory}. */
   static final class OutOfRoomException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -218,7 +225,10 @@ final class TargetNode {
     return ask(() -> whole && !copies.areMarked(slots));
   }
 
-  /** Runs a short task once the stream has room, then yields to clients for as long as it took. */
+  /**
+   * Runs a short task on the executor once writes are allowed. Then sleeps for as long as the task
+   * took, so that clients get equal time.
+   */
   private void runSlice(Runnable work) {
     long nanos = ask(() -> timed(work));
     while (nanos == NO_ROOM) {
@@ -239,8 +249,8 @@ final class TargetNode {
   }
 
   /**
-   * Saves nodes.conf and waits. This absorbs the disk backlog of the import now, so that it does
-   * not delay the next save, during which clients are paused.
+   * Saves nodes.conf and waits. This early save waits out the import's pending disk writes. The
+   * later save, which runs while clients are paused, is then fast.
    */
   void saveNodeFile() {
     CompletableFuture<Void> saved = new CompletableFuture<>();
@@ -251,7 +261,10 @@ final class TargetNode {
     saved.join();
   }
 
-  /** Begins to reserve the epochs for a handoff, and returns the one for the claim. */
+  /**
+   * Starts reserving config epochs for the slot handoff. Returns the epoch with which this node
+   * will take over the slots.
+   */
   long reserveEpochs() {
     return ask(cluster.handoffs()::reserveEpochs);
   }
@@ -261,8 +274,8 @@ final class TargetNode {
   }
 
   /**
-   * Asks the replicas to acknowledge, and returns the offset to wait for: the one before the
-   * request, because a stock replica's answer does not count the request itself.
+   * Sends REPLCONF GETACK to this node's replicas, and returns the offset to wait for. That is the
+   * offset before the GETACK, because a stock replica's ACK excludes the GETACK itself.
    */
   long askReplicas() {
     return ask(() -> {
@@ -288,9 +301,10 @@ final class TargetNode {
   }
 
   /**
-   * Claims the slots, if the copy is complete and they still belong to that master.
+   * Tries to take ownership of the slots, if they are fully copied and {@code from} still owns
+   * them.
    *
-   * @return the outcome; null if nothing was claimed
+   * @return the future outcome; null if no attempt was made
    */
   @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long copiedOffset) {
     return ask(() -> {

@@ -11,14 +11,14 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base to send in a full sync. Its owner must close it, whether or not it was sent.
+ * A base snapshot to send in a full sync. Its owner must close it, whether or not it was sent.
  *
- * @param offset replication offset of its dataset; the stream follows from there
- * @param bytes its length
+ * @param offset the snapshot's replication offset; the stream follows from there
+ * @param bytes the file's length
  * @param crc32c null if the transfer cannot be resumed, as for an in-memory snapshot
  * @param start the position announced in {@code +BASE}; null if the whole file is sent without
  *     {@code +BASE}
- * @param pin retains the AOF from that offset until the transfer has its own pin (L4)
+ * @param pin retains the AOF from the snapshot's offset until the transfer takes over (law L4)
  */
 public record BaseFile(
     long offset,
@@ -30,10 +30,10 @@ public record BaseFile(
   /** The source of the base's bytes. */
   @FunctionalInterface
   public interface Content {
-    /** Does I/O. */
+    /** Opens the snapshot for reading. Does I/O. */
     SegmentFile open() throws IOException;
 
-    /** Opens the base after this checksum was announced to the replica. */
+    /** Opens a snapshot whose checksum has already been announced to the replica. */
     default SegmentFile openAnnounced(int crc32c) throws IOException {
       return open();
     }
@@ -42,7 +42,7 @@ public record BaseFile(
     default void release() {}
   }
 
-  /** One of the AOF's own bases. */
+  /** Wraps a base snapshot that is part of the AOF. */
   public static BaseFile of(SegmentedLog log, BaseInfo base, Pin pin) {
     Integer crc32c = log.isInMemory() ? null : log.checks().checksumOf(base);
     return new BaseFile(base.offset(), base.bytes(), crc32c, null, pin, new InLog(log, base));
@@ -60,12 +60,15 @@ public record BaseFile(
     }
   }
 
-  /** Does I/O. */
+  /** Opens the snapshot for reading. Does I/O. */
   SegmentFile open() throws IOException {
     return start == null ? content.open() : content.openAnnounced(start.base().crc32c());
   }
 
-  /** Null if it cannot be resumed. */
+  /**
+   * Returns the identity that a replica presents to resume this snapshot; null if the transfer
+   * cannot be resumed.
+   */
   public @Nullable BaseIdentity identityUnder(ReplicationId id) {
     return crc32c == null ? null : new BaseIdentity(id, offset, bytes, crc32c);
   }
@@ -75,7 +78,7 @@ public record BaseFile(
     return new BaseFile(offset, bytes, crc32c, part, pin, content);
   }
 
-  /** The first byte of the file that is sent. */
+  /** The file position at which sending starts. */
   long position() {
     return start == null ? 0 : start.position();
   }

@@ -7,8 +7,8 @@ import dev.millrace.engine.snapshot.ValkeyRdb;
 import java.io.IOException;
 
 /**
- * Sends the base of a full sync, or its remainder after a resume. It may be converted for Valkey,
- * and may be compressed.
+ * Sends the RDB of a full sync, or the remainder of an interrupted RDB. Converts the RDB for Valkey
+ * or compresses it where needed.
  *
  * <p>Owned by: one transfer thread.
  */
@@ -36,7 +36,10 @@ final class BaseTransfer {
     this.forValkey = new ValkeyBase(environment, file, socket);
   }
 
-  /** Sends the RDB. Its length has been sent already, except to Valkey. */
+  /**
+   * Sends the RDB uncompressed. The length header is sent here only for Valkey; other replicas
+   * already have it.
+   */
   void sendPlain(boolean toValkey) throws IOException {
     if (toValkey) {
       long converted = forValkey.convertedBytes();
@@ -53,7 +56,10 @@ final class BaseTransfer {
     }
   }
 
-  /** Sends the RDB between two marks, because its compressed length is not known in advance. */
+  /**
+   * Sends the RDB compressed. Uses EOF markers, because the compressed length is not known in
+   * advance.
+   */
   void sendCompressed(boolean toValkey, TransferEncoder encoder) throws IOException {
     boolean converts = toValkey && forValkey.convertedBytes() != ValkeyRdb.UNCHANGED;
     String mark = ReplicationId.random(environment.newRandom()).hex();

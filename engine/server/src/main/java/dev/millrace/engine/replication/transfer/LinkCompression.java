@@ -4,13 +4,16 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** The negotiated format and byte counts of one compressed link. Any thread. */
 public final class LinkCompression {
-  /** How a base is sent on the link. */
+  /** How the RDB of a full sync is encoded on a compressed link. */
   public enum BaseFormat {
     /** Uncompressed, because the replica needs the length in advance. */
     PLAIN,
-    /** A single frame, because Valkey reads only one. */
+    /** A single zstd frame, because Valkey reads only one. */
     ONE_FRAME,
-    /** Frames like those of the stream, each verified when it arrives. */
+    /**
+     * A series of zstd frames, as for the replication stream. The replica verifies each frame on
+     * arrival.
+     */
     FRAMES
   }
 
@@ -40,7 +43,7 @@ public final class LinkCompression {
     totals.sentStoredFrames(sent);
   }
 
-  /** The end of the replica's line in INFO. */
+  /** The compression fields that are appended to the replica's line in INFO. */
   public String infoFields() {
     return ",compression=zstd,plain_bytes=" + plainBytes + ",sent_bytes=" + sentBytes;
   }

@@ -3,8 +3,9 @@ package dev.millrace.engine.replication.transfer;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Replication traffic counters: bytes sent to replicas by source, and bytes received from a master.
- * Updated by event loops, transfer threads and the link's thread.
+ * Replication traffic counters: bytes sent to replicas (from the backlog, the AOF or snapshots),
+ * and bytes received from a master. Updated by event loops, transfer threads and the master-link
+ * thread.
  */
 public final class ReplicationCounters {
   private final LongAdder backlogBytes = new LongAdder();
@@ -77,7 +78,7 @@ public final class ReplicationCounters {
     return logBytes.sum();
   }
 
-  /** Bytes of bases sent in full syncs. */
+  /** RDB bytes sent in full syncs. */
   public long baseBytes() {
     return baseBytes.sum();
   }
@@ -102,12 +103,12 @@ public final class ReplicationCounters {
     return compressedSentBytes.sum();
   }
 
-  /** The part of {@link #compressedSentBytes} that was stored compressed. */
+  /** The part of {@link #compressedSentBytes} that was already compressed on disk. */
   public long storedFrameBytes() {
     return storedFrameBytes.sum();
   }
 
-  /** Bytes of the stream and of datasets that came from a master. */
+  /** Stream and RDB bytes received from a master. */
   public long receivedBytes() {
     return receivedBytes.sum();
   }
@@ -127,12 +128,12 @@ public final class ReplicationCounters {
     return transfers.sum();
   }
 
-  /** The total duration of those {@link #transfers}. */
+  /** The total duration of all finished file transfers. */
   public long transferNanos() {
     return transferNanos.sum();
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counters, for CONFIG RESETSTAT. */
   public void reset() {
     backlogBytes.reset();
     logBytes.reset();

@@ -17,18 +17,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a replica files until its next offset is in the backlog: first a base for a full sync, then
- * segments. It then hands the replica back to its sender at exactly that offset.
+ * Serves a replica from files: first the base snapshot in a full sync, then AOF segments. Once the
+ * backlog holds the replica's next offset, the {@link TransferTarget} continues from memory at
+ * exactly that offset.
  *
- * <p>A slow replica costs this thread and disk space, but no memory. {@link TransferSocket} decides
- * when to disconnect it.
+ * <p>A slow replica occupies this thread and disk space, but no memory. {@link TransferSocket}
+ * decides when to disconnect the replica.
  *
  * <p>Owned by: one transfer thread.
  */
 public final class Transfer implements Runnable {
   private static final int VERIFYING_IS_CHEAPER = 4;
 
-  /** The link is silent during verification, so 64 MB take at most 2 s under any rate limit. */
+  /**
+   * Caps how much the rate limit may slow segment verification: 64 MB take at most 2 s. The cap is
+   * needed because the replica receives nothing during verification.
+   */
   private static final long VERIFYING_NANOS_PER_BYTE_MAX = 30;
 
   private static final long ACK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -99,7 +103,7 @@ public final class Transfer implements Runnable {
       if (opened == null) {
         throw new IOException(log.lastLimit().lossAt(offset));
       }
-      // L3, L4: the source has its own pin now, which advances.
+      // Release the initial pin. The SegmentSource now retains the AOF as it reads (laws L3, L4).
       pin.close();
       TransferSocket out = new TransferSocket(environment, socket, sender, opened, terms, counters);
       LinkCompression link = sender.compression();
@@ -135,8 +139,8 @@ public final class Transfer implements Runnable {
   }
 
   private void beginStream(TransferSocket out) throws IOException {
-    // A replica detects the EOF mark only at the end of a read, so send nothing until its first
-    // ACK.
+    // Send nothing after the RDB until the first ACK, because a replica detects the EOF marker only
+    // at the end of a read.
     while (sender.compressesBase() && !sender.hasAcknowledged()) {
       out.requireOpen();
       environment.parkNanos(ACK_WAIT_NANOS);
@@ -146,7 +150,10 @@ public final class Transfer implements Runnable {
     }
   }
 
-  /** Waits until the stream up to {@code end} may be sent. */
+  /**
+   * Waits until the stream is committed up to {@code end}, if this replica gets only committed
+   * data.
+   */
   private void awaitCommit(long end, TransferSocket out) throws IOException {
     while (sender.shownUpTo() < end) {
       out.requireOpen();
@@ -185,7 +192,10 @@ public final class Transfer implements Runnable {
     return null;
   }
 
-  /** Returns how many bytes of the stream it has sent; 0 if the AOF has no more yet. */
+  /**
+   * Sends the next chunk of the AOF. Returns the number of stream bytes sent, or 0 if the AOF has
+   * no more yet.
+   */
   private long sendNext(SegmentSource source, TransferSocket out, @Nullable TransferEncoder encoder)
       throws IOException {
     long committed = Math.max(source.offset() + 1, sender.shownUpTo());
@@ -202,7 +212,10 @@ public final class Transfer implements Runnable {
     return encoder == null ? out.sendSome(piece) : encoder.sendFrame(piece);
   }
 
-  /** Reading and checksumming a segment costs a fraction of sending it. */
+  /**
+   * Charges segment verification to the rate limit, at a discount because verifying is cheaper than
+   * sending.
+   */
   private void keepPaceWhileVerifying(long bytes) {
     long costMax = terms.pace().bytesIn(bytes * VERIFYING_NANOS_PER_BYTE_MAX);
     terms.pace().keep(Math.min(bytes / VERIFYING_IS_CHEAPER, costMax), sender::isClosed);

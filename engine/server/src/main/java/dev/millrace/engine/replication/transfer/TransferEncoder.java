@@ -12,8 +12,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Compresses a base and plain segments while a transfer sends them. Frames that are stored
- * compressed go out as they are.
+ * Compresses the RDB and uncompressed AOF segments while they are sent to a replica. Segments that
+ * are already compressed on disk are sent unchanged.
  *
  * <p>Owned by: one transfer thread.
  */
@@ -33,7 +33,10 @@ final class TransferEncoder implements AutoCloseable {
     this.link = link;
   }
 
-  /** Sends frames from their file, by sendfile if possible; returns their plain size. */
+  /**
+   * Sends already compressed frames from disk, by sendfile if possible. Returns their uncompressed
+   * size.
+   */
   long sendStored(StoredFrames frames) throws IOException {
     for (long sent = 0; sent < frames.storedBytes(); ) {
       sent +=
@@ -43,7 +46,10 @@ final class TransferEncoder implements AutoCloseable {
     return frames.plainBytes();
   }
 
-  /** Sends the start of a piece as one frame; returns how many plain bytes that was. */
+  /**
+   * Compresses and sends as much of {@code piece} as fits in one frame. Returns the uncompressed
+   * size.
+   */
   int sendFrame(SegmentPiece piece) throws IOException {
     int count = read(piece.file(), piece.filePosition(), piece.bytes());
     encoder.frame(plain, encoded.clear());
@@ -55,14 +61,17 @@ final class TransferEncoder implements AutoCloseable {
     socket.send(Envelope.RDB.bytes());
   }
 
-  /** Appends up to {@code bytes} bytes of a file to the base; returns the number appended. */
+  /**
+   * Compresses and sends up to {@code bytes} bytes of the RDB file. Returns the number of bytes
+   * consumed.
+   */
   int append(SegmentFile file, long position, long bytes) throws IOException {
     int count = read(file, position, bytes);
     appendToBase();
     return count;
   }
 
-  /** Adds bytes to the base. */
+  /** Compresses and sends the next bytes of the RDB. */
   void append(byte[] bytes, int offset, int length) throws IOException {
     for (int done = 0; done < length; done += PLAIN_BYTES) {
       plain.clear().put(bytes, offset + done, Math.min(PLAIN_BYTES, length - done)).flip();

@@ -16,16 +16,19 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's socket during a transfer. Writes block, are counted, and are throttled to {@code
- * repl-transfer-max-rate}. They throw if the replica disconnects, if it neither reads nor sends for
- * {@code repl-timeout}, or if its segments are reclaimed for disk space.
+ * A replica's socket during a file transfer. Writes block, are counted, and are throttled to {@code
+ * repl-transfer-max-rate}. A write throws if the replica disconnects or is inactive for {@code
+ * repl-timeout}. It also throws if the needed segments are deleted to free disk space.
  *
  * <p>Owned by: one transfer thread.
  */
 final class TransferSocket implements Wire {
   private static final long PIECE_BYTES_MAX = 1 << 20;
 
-  /** Short, because a revoked transfer keeps disk space until it notices and closes its file. */
+  /**
+   * How often a blocked write checks for cancellation. Kept short, because a deleted segment
+   * occupies disk space until the transfer closes it.
+   */
   private static final int POLL_MILLIS = 100;
 
   private final Environment environment;
@@ -65,7 +68,7 @@ final class TransferSocket implements Wire {
     }
   }
 
-  /** Sends plain bytes of a segment, at least one; returns how many. */
+  /** Sends at least one byte of a segment, uncompressed. Returns the number of bytes sent. */
   long sendSome(SegmentPiece piece) throws IOException {
     if (!piece.isDecoded()) {
       return sendSome(piece.file(), piece.filePosition(), piece.bytes());
@@ -79,7 +82,7 @@ final class TransferSocket implements Wire {
     return count;
   }
 
-  /** Sends a part of a file, at least one byte of it; returns how many. */
+  /** Sends at least one byte of a file. Returns the number of bytes sent. */
   long sendSome(SegmentFile file, long position, long bytes) throws IOException {
     long count =
         socket.hasDescriptor()
@@ -89,7 +92,7 @@ final class TransferSocket implements Wire {
     return count;
   }
 
-  /** Throws if the transfer must end. */
+  /** Throws if the replica has disconnected or its AOF segments are no longer retained. */
   void requireOpen() throws IOException {
     source.requireHeld();
     if (sender.isClosed()) {
@@ -134,8 +137,8 @@ final class TransferSocket implements Wire {
   }
 
   /**
-   * An inactivity timeout over both directions. A replica that loads while it reads may pause
-   * reading, but it sends newlines meanwhile.
+   * Times out a replica that neither reads nor sends. A replica may stop reading while it loads the
+   * RDB, but it then sends newlines.
    */
   private final class Patience {
     private long bytesSeen = sender.bytesHeard();

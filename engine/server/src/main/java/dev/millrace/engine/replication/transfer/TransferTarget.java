@@ -29,7 +29,10 @@ public interface TransferTarget {
   /** Called when the base has been sent completely, or has failed. */
   void baseEnded(boolean isComplete);
 
-  /** Called when the backlog holds the rest of the stream, after the socket was given back. */
+  /**
+   * Called when the replica can continue from the backlog. The transfer has already returned the
+   * socket to its event loop.
+   */
   void caughtUp(BacklogReader reader);
 
   void fail(String reason);

@@ -19,7 +19,8 @@ public final class TransferThreads implements AutoCloseable {
   static final int TRANSFERS_MAX = 16;
   private static final int COMPRESSORS_MAX = 4;
 
-  // Lower priority than the executor and the event loops, but never starved.
+  // The nice value of transfer threads. They yield to the executor and the event loops, but are
+  // never starved.
   private static final int NICE = 10;
 
   private final Environment environment;
@@ -81,7 +82,7 @@ public final class TransferThreads implements AutoCloseable {
     lookups.execute(work);
   }
 
-  /** Runs a round of a compressed link's pump, which never waits. Any thread. */
+  /** Runs one non-blocking send pass for a compressed link on a compression thread. Any thread. */
   public void compress(Runnable round) {
     try {
       compressors.execute(round);
@@ -91,14 +92,17 @@ public final class TransferThreads implements AutoCloseable {
     }
   }
 
-  /** Does not interrupt transfers; they check for cancellation between pieces. */
+  /**
+   * Shuts down the thread pools. Transfers are not interrupted, because they check for cancellation
+   * between chunks.
+   */
   @Override
   public void close() {
     threads.shutdown();
     lookups.shutdown();
     compressors.shutdown();
     try {
-      // The compressors read the backlog, which is freed next.
+      // Wait for the compression threads, because they read the backlog, which is freed next.
       boolean _ = environment.awaitTermination(compressors, TimeUnit.MINUTES.toNanos(1));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

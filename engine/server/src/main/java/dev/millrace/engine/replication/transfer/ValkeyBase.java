@@ -11,8 +11,8 @@ import java.nio.channels.ReadableByteChannel;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Converts a base for a replica that runs Valkey 9 or later, which cannot read hashes with expiring
- * fields in Redis's format.
+ * Converts an RDB for a replica that runs Valkey 9 or later. Valkey cannot read Redis's encoding of
+ * hashes with expiring fields.
  *
  * <p>Owned by: one transfer thread.
  */
@@ -44,7 +44,7 @@ final class ValkeyBase {
     out.flush();
   }
 
-  /** Sends newlines as keepalives while the replica waits for the length. */
+  /** Sends newlines as keepalives while the replica waits for the RDB's length header. */
   private void keepAlive() throws IOException {
     if (environment.nanoTime() - keepaliveNanos > KEEPALIVE_NANOS) {
       wire.send("\n");
@@ -56,7 +56,7 @@ final class ValkeyBase {
     void run() throws IOException;
   }
 
-  /** Reads the file from its start, at a position of its own. */
+  /** Reads the RDB from its start. Each reader tracks its own file position. */
   private final class Reader implements ReadableByteChannel {
     private final BeforeRead beforeRead;
     private long position;

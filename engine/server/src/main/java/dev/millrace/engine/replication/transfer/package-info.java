@@ -1,6 +1,6 @@
 /**
- * Sends bases and segments from disk to a replica, by sendfile or compressed, on threads of their
- * own.
+ * Sends base snapshots and AOF segments from disk to replicas, on dedicated threads. Files are sent
+ * by sendfile or compressed on the fly.
  */
 @NullMarked
 package dev.millrace.engine.replication.transfer;
