@@ -42,8 +42,8 @@ class BenchArchitectureTest {
           .dependOnClassesThat(
               resideInAnyPackage(
                       "dev.millrace.engine..", "dev.millrace.aof..", "dev.millrace.backlog..")
-                  // ClientArchitectureTest ensures that the RESP client does not depend on server
-                  // code either.
+                  // The RESP client is allowed: ClientArchitectureTest ensures that it does not
+                  // depend on server code.
                   .and(resideOutsideOfPackage("dev.millrace.engine.client")))
           .because("both servers are measured the same way, as processes");
 }

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code config/run-test} finds every test that the docs name, and fails if it ran none. */
+/**
+ * Tests that {@code config/run-test} finds every test mentioned in the docs, and fails when no test
+ * runs.
+ */
 class DocumentedTestsTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern TEST_CLASS = Pattern.compile("\\b[A-Z]\\w+Test\\b");

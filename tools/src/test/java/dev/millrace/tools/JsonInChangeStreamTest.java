@@ -6,7 +6,10 @@ import dev.millrace.engine.testing.InProcessServer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** This module is the first that has both plugins on its class path. */
+/**
+ * Tests JSON documents and Bloom filters in the change stream. The test lives in this module
+ * because it needs all these plugins on the class path.
+ */
 @Tag("server")
 class JsonInChangeStreamTest {
 

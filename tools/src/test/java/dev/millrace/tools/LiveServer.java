@@ -48,7 +48,10 @@ public final class LiveServer implements AutoCloseable {
     client = connect();
   }
 
-  /** Opens another connection. Jedis waits 2 s by default, which a busy machine can exceed. */
+  /**
+   * Opens another connection. Uses a long timeout, because a busy machine can exceed the Jedis
+   * default of 2 s.
+   */
   public Jedis connect() {
     return new Jedis("127.0.0.1", server.port(), TIMEOUT_MILLIS);
   }

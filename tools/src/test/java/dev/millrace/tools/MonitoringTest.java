@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The metrics of every kind of server, the alert rules and the dashboard, checked by promtool. The
- * test is in this module because it is the first that has all plugins on its class path.
+ * Validates the metrics of every kind of server, the alert rules and the dashboard, using promtool.
+ * The test lives in this module because it needs all plugins on the class path.
  */
 @Timeout(600)
 @Tag("server")
@@ -40,7 +40,9 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringTest {
   private static final Path DOCS = Path.of("../docs").toAbsolutePath();
 
-  /** Names whose units promtool objects to, but which existing dashboards use. */
+  /**
+   * Metrics exempt from promtool's unit naming rules, because existing dashboards use these names.
+   */
   private static final Set<String> ESTABLISHED_UNITS =
       Set.of(
           "millrace_aof_current_rewrite_time_sec",

@@ -10,9 +10,9 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.stream.Stream;
 
 /**
- * The Millrace packages that each plugin may import. These lists are meant to shrink: before
- * extending one, check whether a command or {@code PartContext} can provide what the plugin needs.
- * The test is in this module because it is the first with all plugins on its class path.
+ * Restricts the Millrace packages that each plugin may import. These lists are meant to shrink:
+ * before extending one, check whether a command or {@code PartContext} can provide what the plugin
+ * needs. The test lives in this module because it needs all plugins on the class path.
  */
 @AnalyzeClasses(
     packages = "dev.millrace.engine",

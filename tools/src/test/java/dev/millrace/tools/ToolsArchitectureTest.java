@@ -44,7 +44,10 @@ class ToolsArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage("software.amazon..");
 
-  /** These SDK providers can call a metadata service without the user's consent. */
+  /**
+   * Bans the AWS SDK's credential and region providers that can call a metadata service without the
+   * user's consent.
+   */
   @ArchTest
   static final ArchRule NO_DEFAULT_CHAIN_OF_THE_SDK_IS_USED =
       noClasses()
@@ -54,8 +57,8 @@ class ToolsArchitectureTest {
               "software\\.amazon\\..*\\.(Default(Credentials|AwsRegion)|ProfileCredentials|(Sts)?WebIdentityTokenFile|InstanceProfileRegion).*");
 
   /**
-   * ServerProcess's static initializer adds a shutdown hook, which fails if the class is first used
-   * after SIGTERM.
+   * Restricts ServerProcess to the demo. Its static initializer adds a shutdown hook, which fails
+   * if the class is first used after SIGTERM.
    */
   @ArchTest
   static final ArchRule ONLY_THE_DEMO_USES_SERVER_PROCESS =

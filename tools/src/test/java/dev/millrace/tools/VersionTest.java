@@ -11,7 +11,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The packages take their version from the build, and the programs from {@link Release}. */
+/**
+ * Checks that version numbers agree. Packages take theirs from the Maven build, while the programs
+ * print the one in {@link Release}.
+ */
 class VersionTest {
   @ParameterizedTest
   @CsvSource({

@@ -23,7 +23,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
 
-/** The catalog, and runs that are as short as they can be. Their times mean nothing. */
+/**
+ * Tests the workload catalog of the per-command benchmark, and runs the benchmark at minimal size.
+ * The measured times are meaningless.
+ */
 class CommandsRunTest {
   private static final String SHORT = "--rounds 1 --seconds 0 --warmup-seconds 0 ";
 

@@ -38,7 +38,10 @@ class LatencyCommandTest {
         new PrintWriter(progress));
   }
 
-  /** Returns a number from the first row under {@code heading} that starts with {@code row}. */
+  /**
+   * Returns a number from the table under {@code heading}. Uses the first line whose label starts
+   * with {@code row}.
+   */
   private double cell(String heading, String row, int column) {
     String text = tables.toString();
     String line =
@@ -87,8 +90,8 @@ class LatencyCommandTest {
       assertThat(cell("Saves", server, 2)).as("rewrites").isGreaterThanOrEqualTo(3);
       assertThat(cell("Saves", server, 4)).as("full syncs").isZero();
       if (countsWrites) {
-        // Write amplification: 1.0 for the AOF, plus 0.15 for three 0.5 MB bases per 10 MB of
-        // client writes.
+        // Expect a write amplification of about 1.15. The AOF accounts for 1.0, and three 0.5 MB
+        // snapshots per 10 MB of client writes add 0.15.
         assertThat(cell("Saves", server, 5)).as("%s", tables).isGreaterThan(1.12);
       }
     }

@@ -34,7 +34,9 @@ class LatencyReportTest {
         Map.of("main", Math.round(scale * percent / 100 * NANOS), "forks", 0L));
   }
 
-  /** Builds three rounds, each scaled by a different machine-wide speed factor. */
+  /**
+   * Builds the results of three benchmark rounds. Each round simulates a different machine speed.
+   */
   private static Point point(String load) {
     Level level = Level.parse(load);
     Comparison rounds = new Comparison(level.title(50_000), LINEUP.peerTitles());

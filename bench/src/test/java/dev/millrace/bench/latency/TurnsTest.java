@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class TurnsTest {
-  /** A fake server whose save completes, and is counted, after a set number of polls. */
+  /** A fake server whose background save finishes after a set number of polls. */
   private static final class FakeServer implements Saver {
     private final String title;
     private long snapshots;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The generator in C, with the real Redis as its oracle. */
+/** Tests the load generator, which is written in C, against a real Redis. */
 @Tag("server")
 @Tag("long")
 class LoadGeneratorTest {

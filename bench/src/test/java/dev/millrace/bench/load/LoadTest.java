@@ -90,8 +90,8 @@ class LoadTest {
   void shouldDrawFewKeysOftenAndMostRarelyWithZipf() {
     int[] drawn = draw(KeyDraw.zipf(1000, new SplittableRandom(SEED)), 1000);
     Arrays.sort(drawn);
-    // The top key of 1000 has probability 1 / sum(n^-0.99) = 0.13, and the next key about half of
-    // that.
+    // The most frequent of 1000 keys has probability 1 / sum(n^-0.99) = 0.13. The second has about
+    // half that probability.
     assertThat(drawn[999]).as("seed %d", SEED).isBetween(12_000, 14_500);
     assertThat(drawn[998]).as("seed %d", SEED).isBetween(5_800, 7_500);
   }

@@ -116,7 +116,8 @@ class ReplicationRunsTest {
   @Test
   @Execution(ExecutionMode.CONCURRENT)
   void shouldCountTheWritesThatAKillLosesOnASlowVolume() {
-    // Redis postpones its AOF write while an fsync is running, but still acknowledges.
+    // Expect Redis to lose writes: while an fsync is running, it acknowledges commands before
+    // writing them to the AOF.
     Map<String, Map<String, String>> table = run(SHORT_PEAK + " --volume-megabytes 1");
     String lost = "acknowledged writes lost by each kill -9";
     Map<String, String> strict = column(table, "Millrace, aof-write-before-reply yes");
@@ -169,7 +170,8 @@ class ReplicationRunsTest {
     Map<String, String> redis = column(table, REDIS);
     assertThat(millrace).containsEntry("rdb_last_cow_size, MB", "0.0");
     for (Map<String, String> each : List.of(millrace, redis)) {
-      // Millrace does not fork; this field is the executor's time to start the snapshot.
+      // Millrace does not fork. Its "latest fork" is the time that the executor takes to start the
+      // snapshot.
       assertThat(number(each, "latest fork, ms")).isPositive();
       assertThat(number(each, "duration, s")).isPositive();
       assertThat(number(each, "p50 undisturbed, ms")).isPositive();
@@ -183,7 +185,7 @@ class ReplicationRunsTest {
   void shouldMeasureASnapshotOfOneLargeValueOfEachType() {
     Map<String, Map<String, String>> table =
         run("snapshot --large-values --large-value-megabytes 3 --warm-seconds 0.1");
-    // The server of these tests has no plugins, and so no Bloom filters.
+    // Skip Bloom filters, because the test server has no plugins.
     for (LargeValue value : EnumSet.complementOf(EnumSet.of(LargeValue.BLOOM))) {
       assertThat(number(column(table, MILLRACE), value.title() + ": longest wait, ms"))
           .isPositive();

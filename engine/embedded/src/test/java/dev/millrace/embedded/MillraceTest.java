@@ -49,7 +49,9 @@ class MillraceTest {
     }
   }
 
-  /** Jedis waits 2 s by default, which a busy build machine can exceed. */
+  /**
+   * Connects with a long timeout, because a busy build machine can exceed the Jedis default of 2 s.
+   */
   static Jedis connect(Millrace server) {
     return new Jedis(server.uri(), TIMEOUT_MILLIS);
   }

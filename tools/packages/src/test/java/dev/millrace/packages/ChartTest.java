@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Renders the packed Helm chart, without a cluster. */
+/** Tests the packaged Helm chart by rendering it, without a cluster. */
 @Tag("long")
 class ChartTest {
   private static final String CHART = "millrace-1.2.3.tgz";
@@ -60,7 +60,10 @@ class ChartTest {
     return helm(values, "template", "db").outputOfSuccess();
   }
 
-  /** Renders a chart that depends on this one twice, with further values for each alias. */
+  /**
+   * Renders a parent chart that includes the Millrace chart twice, under the aliases "cache" and
+   * "queue". The arguments are extra values for each alias.
+   */
   private static Program parent(String cache, String queue) throws Exception {
     Path parent = Files.createTempDirectory(directory, "parent");
     Files.copy(
@@ -161,7 +164,8 @@ class ChartTest {
   void everyReleaseNameShouldGiveValidNames(String release) throws Exception {
     String rendered = helm("mode=voters," + EVERYTHING, "template", release).outputOfSuccess();
 
-    // Kubernetes appends 11 characters to a StatefulSet's name, in a label of at most 63.
+    // A name may have at most 52 characters: Kubernetes appends 11 to a StatefulSet's name, and
+    // labels are limited to 63.
     assertThat(all("\n  name: (.*)", rendered))
         .isNotEmpty()
         .allMatch(name -> name.matches("[a-z][a-z0-9-]{0,51}"));

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Installs the archive, the .deb and the image into throw-away directories, and uses them. */
+/**
+ * Tests the tar archive, the .deb and the container image by installing them into temporary
+ * directories and running them.
+ */
 @Timeout(400)
 @Tag("server")
 @Tag("long")
@@ -83,7 +86,7 @@ class PackagesTest {
     return builder;
   }
 
-  /** Starts a server, writes, starts it again, and reads. */
+  /** Starts the server twice, and checks that data survives the restart. */
   private void use(List<String> command) throws IOException, InterruptedException {
     for (int start = 1; start <= 2; start++) {
       try (ServerProcess server = started(command);
@@ -122,7 +125,10 @@ class PackagesTest {
     assertThat(run(kept.toArray(String[]::new))).startsWith("Millrace ");
   }
 
-  /** The bundled runtime must have every module that the SDK needs to reach an endpoint. */
+  /**
+   * Checks that the bundled Java runtime has every module that the AWS SDK needs to reach an S3
+   * endpoint.
+   */
   @Test
   void archiveShouldReachABucket() throws Exception {
     run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
@@ -201,7 +207,9 @@ class PackagesTest {
     }
   }
 
-  /** Without a redis-server on the path, the demo's replica is a second Millrace. */
+  /**
+   * When redis-server is not on the PATH, the demo uses a second Millrace server as its replica.
+   */
   @Test
   void archiveShouldRunTheDemoWithoutOtherPrograms() throws Exception {
     run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
@@ -399,7 +407,7 @@ class PackagesTest {
     assertThat(inImage("-all,+sys_chroot", script)).contains("OK OK 0");
   }
 
-  /** Runs a script on a throw-away copy of this machine's files. */
+  /** Runs a shell script in a disposable copy of this machine's root file system. */
   private String onDebian(String script) throws IOException, InterruptedException {
     String functions =
         """

@@ -27,8 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /**
- * Each test gets a copy of a cleanly closed AOF: about 5 MB in 1 MB segments, with a base in the
- * middle and the earlier segments retained.
+ * Tests the {@code millrace aof} subcommands. Each test gets a copy of a cleanly closed AOF of
+ * about 5 MB, in 1 MB segments. The AOF has a base snapshot in the middle, and still contains the
+ * segments before that snapshot.
  */
 @Timeout(60)
 @Tag("server")
@@ -169,7 +170,7 @@ class AofCommandsTest {
             .orElseThrow();
     int position = (int) (Files.size(log.resolve(damaged)) / 2);
     flip(damaged, position);
-    // Add a later corruption, which must not be reported as the first.
+    // Also corrupt a later segment. Verify must still report the earlier corruption as the first.
     flip(segments().getLast(), 100);
 
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
@@ -405,8 +406,8 @@ class AofCommandsTest {
 
   @Test
   void truncateShouldRefuseALockedAofEvenIfItsProcessIsNotVisible() throws Exception {
-    // The process scan skips this JVM, so the in-process server is as invisible as one in another
-    // container.
+    // The scan for processes using the AOF skips this JVM. Only the lock file reveals this server,
+    // as if it ran in another container.
     try (LiveServer server = new LiveServer(data)) {
       CommandLineRun run = CommandLineRun.of("aof", "truncate", data, baseOffset());
       assertThat(run.status()).isEqualTo(1);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
-/** The tools on a server's directory whose first segment is compressed. */
+/** Tests the command-line tools on an AOF whose first segment is compressed. */
 @Timeout(120)
 @Tag("server")
 class CompressedAofTest {

@@ -30,7 +30,7 @@ class KeyTextTest {
                   RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(text.toString()))));
       assertThat(command.next()).isTrue();
       String printed = new CommandText(true).of(command);
-      // A shell removes the quotes.
+      // Strip the quotes, as a shell would.
       String unquoted =
           printed.startsWith("\"") ? printed.substring(1, printed.length() - 1) : printed;
       assertThat(KeyText.meanings(unquoted)).as(printed).contains(name);

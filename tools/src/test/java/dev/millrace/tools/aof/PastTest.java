@@ -42,7 +42,7 @@ class PastTest {
   }
 
   private CommandLineRun run(Object... arguments) {
-    // An acknowledged write reaches the AOF a few milliseconds later.
+    // Wait for the AOF, which receives a write a few milliseconds after the write is acknowledged.
     client.waitAOF(1, 0, 5000);
     CommandLineRun run = CommandLineRun.of(arguments);
     assertThat(run.status()).as(run.err() + run.out()).isZero();

@@ -56,7 +56,7 @@ class BackupFilesTest {
     writer.close();
   }
 
-  /** Appends commands in pieces of random size. */
+  /** Appends commands to the backup, split into chunks of random size. */
   private void write(String... commands) throws IOException {
     for (String command : commands) {
       byte[] bytes =

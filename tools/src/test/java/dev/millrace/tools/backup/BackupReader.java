@@ -38,8 +38,8 @@ record BackupReader(Location location) implements AutoCloseable {
   }
 
   /**
-   * Restores and verifies every second that {@code backup status} lists as covered, and returns
-   * those seconds.
+   * Restores the backup to every second that {@code backup status} lists as covered, and checks the
+   * data. Returns those seconds.
    */
   NavigableSet<Long> restoreListed(ModelMaster master) throws IOException {
     String status = status();

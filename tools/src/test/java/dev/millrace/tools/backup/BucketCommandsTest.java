@@ -236,7 +236,10 @@ class BucketCommandsTest {
     }
   }
 
-  /** Earlier releases wrote backups as a replica writes its AOF: with a ledger, and no indexes. */
+  /**
+   * Uses a replica's AOF as an old backup. Earlier releases wrote backups in that format, with a
+   * ledger directory instead of index files.
+   */
   @Test
   @Tag("long")
   void shouldCopyAndContinueABackupThatHasALedger() throws Exception {

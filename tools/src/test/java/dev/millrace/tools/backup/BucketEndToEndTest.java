@@ -39,7 +39,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * The command line with real servers and SeaweedFS, behind a proxy that fails one request in ten.
+ * Tests the backup commands end to end, with real servers and SeaweedFS as the S3 store. A proxy
+ * fails one S3 request in ten.
  */
 @Tag("server")
 @Tag("long")
@@ -310,7 +311,10 @@ class BucketEndToEndTest {
                 .toArray(String[]::new)));
   }
 
-  /** Writes values of 1 KB. A cluster node refuses the keys of other shards. */
+  /**
+   * Writes 1 KB values to random keys. Tolerates MOVED, which a cluster node returns for keys of
+   * other shards.
+   */
   private void write(LiveServer server, int count) {
     byte[] value = new byte[512];
     try (RespClient client = RespClient.connect(server.port())) {

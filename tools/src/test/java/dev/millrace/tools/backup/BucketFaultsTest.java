@@ -19,9 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Writers without a lease compete for a bucket during failovers and pruning, while requests fail,
- * lose their replies or arrive late. Every change to the bucket is treated as a crash point: each
- * second that its status lists must be restorable, and a new writer must be able to resume.
+ * Tests backup writers that compete for one bucket without taking the lease, during failovers and
+ * pruning. Requests to the bucket may fail, lose their replies or arrive late. The test simulates a
+ * crash after every change to the bucket. Every second that {@code backup status} then lists must
+ * be restorable, and a new writer must be able to resume.
  */
 class BucketFaultsTest {
   private static final int SECONDS = 45;
@@ -91,11 +92,11 @@ class BucketFaultsTest {
       case 5 -> master.forgetStream();
       default -> {}
     }
-    // A new master writes immediately, so that its first time mark differs from the old master's.
+    // A new master always writes, so that its first offset timestamp differs from the old master's.
     master.tick(random.nextInt(event < 5 ? 1 : 0, 4));
   }
 
-  /** Returns whether the writer still runs. */
+  /** Makes the writer take one random step. Returns false if another writer has replaced it. */
   private boolean advance(SteppedBackup writer) {
     try {
       switch (random.nextInt(12)) {

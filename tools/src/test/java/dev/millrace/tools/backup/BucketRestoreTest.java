@@ -60,7 +60,10 @@ class BucketRestoreTest {
         .toList();
   }
 
-  /** Returns the bucket of a running writer: a base, a segment and three tail objects. */
+  /**
+   * Returns a copy of the bucket taken while a backup is running. It holds a base snapshot, a
+   * finished segment, and the incremental uploads of the open segment.
+   */
   private MemoryStore running() throws IOException {
     try (SteppedBackup backup = new SteppedBackup(master, bucket, root, 1)) {
       follow(backup, 3);
@@ -81,7 +84,7 @@ class BucketRestoreTest {
     MemoryStore intact = running();
     List<String> names = dataObjects(intact);
     assertThat(names).hasSize(7);
-    // Without the last tail, the backup merely ends earlier.
+    // Skip the newest object: losing it only makes the backup end earlier.
     for (String name : names.subList(0, names.size() - 1)) {
       MemoryStore store = intact.snapshot();
       store.delete(name);
@@ -167,7 +170,8 @@ class BucketRestoreTest {
   void shouldResumeADownloadAndVerifyExistingParts() throws IOException {
     byte[] dataset = new byte[20 << 20];
     random.nextBytes(dataset);
-    // A restore reads the base as far as its first SELECTDB.
+    // Only the RDB header must be valid, because a restore parses the base snapshot only up to the
+    // first SELECTDB.
     ByteBuffer.wrap(dataset).put("REDIS0010\u00fe\0".getBytes(StandardCharsets.ISO_8859_1));
     byte[] large =
         RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of("SET", "k", "v".repeat(9 << 20)));
@@ -201,12 +205,16 @@ class BucketRestoreTest {
     assertThat(made.resolve("appendonlydir/base-0.rdb")).hasBinaryContent(dataset);
     assertThat(made.resolve("appendonlydir/stream-" + "0".repeat(20) + ".aof"))
         .hasBinaryContent(large);
-    // Expect one index request per downloaded part, plus one request to refetch the corrupt part.
+    // Expect one request per part, which reads only the index if the part was already downloaded.
+    // The corrupt part, "base 2", needs a second request.
     assertThat(read.stream().filter(name -> name.contains(" ")))
         .containsExactlyInAnyOrder("base 0", "base 1", "base 2", "base 2", "stream 0", "stream 1");
   }
 
-  /** Two branches, with a second base and a second replication ID. */
+  /**
+   * Creates a backup directory that spans two base snapshots and two failovers. The second failover
+   * loses writes, so it starts a second backup history.
+   */
   private Path directoryBackup() throws IOException {
     Path directory = root.resolve("backup");
     try (SteppedBackup backup = new SteppedBackup(master, directory)) {

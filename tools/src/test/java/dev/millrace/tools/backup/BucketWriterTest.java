@@ -20,7 +20,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how the writer handles the known failure modes of a continuous backup to a bucket. */
+/**
+ * Tests how a continuous backup to a bucket handles outages, takeovers and other known failures.
+ */
 class BucketWriterTest {
   private static final MemoryStore.Hook UNREACHABLE =
       (_, name) -> {
@@ -44,7 +46,8 @@ class BucketWriterTest {
     try {
       backup.close();
     } catch (IOException replacedOrUnreachable) {
-      // Expected: some tests leave the writer replaced or the store unreachable.
+      // Expected: in some tests another writer has taken over, or the object store is still
+      // unreachable.
     }
   }
 

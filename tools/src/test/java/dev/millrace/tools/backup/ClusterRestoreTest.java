@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
 /**
- * Restores the backups of two shards to points in time during a slot migration, without a server.
- * Imported writes carry no migration labels, as in earlier releases.
+ * Tests point-in-time restores of two shards to moments during a slot migration, without a server.
+ * Most imported writes are not labelled as migration writes, as in backups of earlier releases.
  */
 class ClusterRestoreTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
@@ -111,7 +111,10 @@ class ClusterRestoreTest {
             .toArray());
   }
 
-  /** The restored keys of the slot, each with the shard that it is taken from. */
+  /**
+   * Restores to the given second. Returns the keys of the migrating slot as "key@shard", naming the
+   * shard that each came from.
+   */
   private List<String> keysAt(int second) {
     CommandLineRun run = restore(second, "--dry-run");
     assertThat(run.err()).isEmpty();

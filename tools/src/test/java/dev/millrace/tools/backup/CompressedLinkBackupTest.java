@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code millrace backup --compress}. */
+/** Tests {@code millrace backup --compress}. */
 @Tag("server")
 @Tag("long")
 @Timeout(120)

@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which time marks of a promoted replica are used to timestamp the writes that a backup
- * missed during a failover.
+ * Tests how a backup timestamps the writes that it missed during a failover. The times come from
+ * the {@link TimeMark}s of the promoted replica, but only some of those are reliable.
  */
 class MasterClockTest {
   private static final TimeMark LAST_OF_OLD_MASTER = new TimeMark(100, 31_500, MASTER);

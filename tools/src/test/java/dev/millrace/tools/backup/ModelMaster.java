@@ -23,13 +23,13 @@ import java.util.regex.Pattern;
 
 /**
  * A model of a master and its clock. All writes are APPENDs, so any lost, duplicated or reordered
- * stream data changes the dataset.
+ * write changes the dataset.
  */
 final class ModelMaster implements InstantSource {
   private static final Pattern APPEND =
       Pattern.compile("APPEND\r\n\\$\\d+\r\n(\\w+)\r\n\\$\\d+\r\n(\\w+)\r\n");
 
-  /** The master at the end of a second. */
+  /** The master's replication ID and replication stream at the end of one second. */
   private record Past(ReplicationId id, String stream) {}
 
   private final NavigableMap<Long, Past> seconds = new TreeMap<>();
@@ -72,12 +72,12 @@ final class ModelMaster implements InstantSource {
     seconds.put(second, new Past(id, stream));
   }
 
-  /** Advances the clock by {@code count} seconds without recording time marks. */
+  /** Advances the clock by {@code count} seconds without recording any {@link TimeMark}. */
   void skip(long count) {
     second += count;
   }
 
-  /** Promotes a replica that lacks the last writes. */
+  /** Simulates promoting a replica that lacks the last {@code lostWrites} writes. */
   void failOver(int lostWrites) {
     for (int i = 0; i < lostWrites && !stream.isEmpty(); i++) {
       stream = stream.substring(0, stream.lastIndexOf('*'));
@@ -95,7 +95,7 @@ final class ModelMaster implements InstantSource {
     id = nextId();
   }
 
-  /** Simulates retention deleting the whole stream written so far. */
+  /** Simulates AOF retention deleting the whole replication stream written so far. */
   void forgetStream() {
     keptFrom = offset();
   }
@@ -114,7 +114,7 @@ final class ModelMaster implements InstantSource {
     return stream.substring((int) offset).getBytes(ISO_8859_1);
   }
 
-  /** The current master's time marks after {@code known}. */
+  /** Returns the current master's {@link TimeMark}s that are later than {@code known}. */
   List<TimeMark> marksAfter(TimeMark known) {
     return seconds.tailMap(known.millis() / 1000, false).entrySet().stream()
         .filter(past -> past.getValue().id.equals(id))
@@ -143,7 +143,7 @@ final class ModelMaster implements InstantSource {
     return replay(new TreeMap<>(), seconds.floorEntry(atSecond).getValue().stream);
   }
 
-  /** Rebuilds the dataset at a restore point from its base and segments. */
+  /** Rebuilds the dataset at a restore point from the base snapshot and segments. */
   static Map<String, String> dataOf(RestorePoint point) throws IOException {
     byte[] rdb = Files.readAllBytes(Objects.requireNonNull(point.baseFile()));
     Map<String, String> data = new TreeMap<>();

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A new branch whose master reports times that the previous branch covers too. */
+/** Tests restoring by time when two backup histories (branches) cover the same period. */
 class OverlappingBranchesTest {
   @TempDir Path root;
   private final ModelMaster master = new ModelMaster();
@@ -27,7 +27,10 @@ class OverlappingBranchesTest {
     return new TimeMark(master.offset(), (start + second) * 1000 + 999, TimeMark.Origin.MASTER);
   }
 
-  /** Backs up six seconds with one write each; then the master loses the last four. */
+  /**
+   * Backs up six writes, one per second. The master then loses the last four writes, and the backup
+   * starts a new history.
+   */
   private SteppedBackup diverged(boolean inBucket, boolean fullSync) throws IOException {
     SteppedBackup backup =
         inBucket ? new SteppedBackup(master, bucket, root, 1) : new SteppedBackup(master, root);
@@ -58,8 +61,8 @@ class OverlappingBranchesTest {
       boolean inBucket, boolean fullSync) throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
-      // This keeps the old copy's time marks out of the new branch, where they would mislead a
-      // restore once the old branch is pruned.
+      // The new backup history must start after the old history's last timestamp. Earlier
+      // timestamps from the restored master would mislead a restore once the old history is pruned.
       assertThat(backup.target.lastKnown(master.offset(), true)).isEqualTo(markAt(6));
       master.skip(3);
       master.tick(0);

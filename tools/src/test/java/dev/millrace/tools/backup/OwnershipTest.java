@@ -23,7 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who may write a backup, in a directory and in a bucket. */
+/**
+ * Tests which deployment may write to an existing backup. Each test runs on a directory and on a
+ * bucket.
+ */
 @Timeout(180)
 @Tag("server")
 @ParameterizedClass
@@ -70,7 +73,7 @@ class OwnershipTest {
     return run("restore", where(), "--dry-run").out();
   }
 
-  /** A server that has a key of its own name. */
+  /** Starts a server that contains a key called {@code name}. */
   private LiveServer start(String name, String... directives) throws Exception {
     LiveServer server = new LiveServer(Files.createDirectories(root.resolve(name)), directives);
     server.client().configSet("repl-diskless-sync-delay", "0");
@@ -146,7 +149,7 @@ class OwnershipTest {
     }
   }
 
-  /** Without a target, into the bucket. */
+  /** Copies a directory tree to {@code target}, or into the bucket if {@code target} is null. */
   private void copy(Path source, @Nullable Path target) throws IOException {
     try (Stream<Path> files = Files.walk(source)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {

@@ -26,8 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /**
- * Runs writers and a backup with pruning across restarts and lossy failovers. A restore to a random
- * second must match the model at that second.
+ * Tests point-in-time recovery while clients write, the backup is pruned, and the master restarts
+ * or loses writes in a failover. A restore to a random second must match the expected dataset for
+ * that second.
  */
 @Tag("long")
 @Timeout(300)
@@ -64,7 +65,8 @@ class PointInTimeRecoveryTest {
           running.awaitCaughtUp();
         }
         if (next == null) {
-          // The backup fetches these writes, and their times, only after the restart.
+          // The backup is stopped, so it fetches these writes and their timestamps only after the
+          // master restarts.
           write(master, epoch == EPOCHS - 1 ? 0 : 2);
         }
         master.close();
@@ -82,7 +84,9 @@ class PointInTimeRecoveryTest {
     }
   }
 
-  /** Writes past the backup's size limit, and waits until its first base is pruned. */
+  /**
+   * Writes more than the backup's size limit, and waits until the first base snapshot is pruned.
+   */
   private static void overflow(LiveServer master, RunningBackup running, Path backup)
       throws IOException {
     for (int i = 0; i < 40; i++) {
@@ -135,7 +139,8 @@ class PointInTimeRecoveryTest {
         if (System.currentTimeMillis() / 1000 == now) {
           seconds.put(now, new HashMap<>(model));
         } else {
-          // The model cannot tell in which of the two seconds this write happened.
+          // The write crossed a second boundary, so the dataset at the end of this second is
+          // unknown.
           seconds.remove(now);
         }
         LockSupport.parkNanos(random.nextLong(40_000_000));

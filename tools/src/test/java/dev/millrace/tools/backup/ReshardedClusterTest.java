@@ -47,7 +47,9 @@ class ReshardedClusterTest {
   private static final String STREAM = "changes";
   private static final int SLOTS = 16384;
 
-  /** Hash tags. The first maps to the same slot as the change stream's key. */
+  /**
+   * The hash tags of the test's keys. The first tag maps to the slot of the change stream's key.
+   */
   private static final List<String> TAGS = List.of(STREAM, "a", "b", "c");
 
   @TempDir Path root;
@@ -125,7 +127,7 @@ class ReshardedClusterTest {
     return servers.stream().filter(server -> server.port() == port).findAny().orElseThrow();
   }
 
-  /** Follows redirections, as a cluster client does. */
+  /** Runs a command, following redirects as a cluster client does. */
   private void run(LiveServer node, String command, Object... arguments) {
     try {
       send(node, command, arguments);
@@ -138,7 +140,10 @@ class ReshardedClusterTest {
     }
   }
 
-  /** Uses APPEND, so that a lost, duplicated or reordered change is detected. */
+  /**
+   * Runs random writes. Most are APPENDs, so that a lost, duplicated or reordered change is
+   * detected.
+   */
   private void write() {
     for (int i = 0; i < 150; i++) {
       String key = "{" + TAGS.get(random.nextInt(TAGS.size())) + "}" + random.nextInt(20);
@@ -194,7 +199,7 @@ class ReshardedClusterTest {
     return client.keys("*").stream().collect(Collectors.toMap(key -> key, client::get));
   }
 
-  /** All entries of a node's stream. */
+  /** Reads all entries of a node's change stream. */
   private static List<Map<String, String>> changes(LiveServer node) {
     List<Map<String, String>> changes = new ArrayList<>();
     Object last = "0";
@@ -223,8 +228,8 @@ class ReshardedClusterTest {
   }
 
   /**
-   * Adds a replica that never acknowledges, which holds imports into its master in the "following"
-   * state.
+   * Adds a replica that never acknowledges. Slot imports into its master then cannot finish, and
+   * stay in the "following" state.
    */
   private LiveServer stalledReplicaOf(LiveServer master) throws Exception {
     LiveServer replica = replicaOf(master);
@@ -358,8 +363,8 @@ class ReshardedClusterTest {
     write();
     awaitModelIn(copy);
 
-    // Slots move in both directions, so the consumer reads the target before the source for at
-    // least one of them.
+    // Move slots in both directions while the consumer is down. For at least one slot, it will then
+    // read the target shard before the source shard.
     consumer.destroyForcibly().waitFor();
     write();
     importSlot(second, first, "b");

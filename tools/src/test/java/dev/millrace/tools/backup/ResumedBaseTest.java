@@ -26,7 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code millrace backup} continues a base where its link broke. */
+/**
+ * Tests that {@code millrace backup} resumes the download of a base snapshot after a disconnect.
+ */
 @Tag("server")
 @Timeout(120)
 class ResumedBaseTest {
@@ -78,7 +80,7 @@ class ResumedBaseTest {
     return run(kind, all.toArray());
   }
 
-  /** Runs one backup, whose link breaks once after half a base. */
+  /** Runs one backup, and breaks its connection once, halfway through the base snapshot. */
   private void backUpThroughABreak(String kind, String... options) throws Exception {
     long end = link.carriedBytes() + BASE_BYTES / 2;
     link.failAfter(BASE_BYTES / 2);

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** A continuous backup inside the test. */
+/** Runs a continuous {@code millrace backup} on a thread of the test's JVM. */
 final class RunningBackup implements AutoCloseable {
   private final Thread thread;
   private final Path directory;

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /**
- * Uploads that take longer than the master's {@code repl-timeout} and than {@code --s3-timeout}.
+ * Tests uploads that outlast both the master's {@code repl-timeout} and the backup's {@code
+ * --s3-timeout}.
  */
 @Tag("server")
 @Tag("long")

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * Follows a {@link ModelMaster} as {@link ShardBackup} follows a server, but on the test's thread.
+ * A backup of a {@link ModelMaster} that the test advances step by step. It mimics {@link
+ * ShardBackup}, but runs on the test's thread.
  */
 final class SteppedBackup implements AutoCloseable {
   static final Duration UPLOAD_EVERY = Duration.ofSeconds(2);
@@ -98,7 +99,7 @@ final class SteppedBackup implements AutoCloseable {
     return opened;
   }
 
-  /** Takes a new base if there were writes since the previous base. */
+  /** Takes a new base snapshot if there were writes since the previous one. */
   void takeBase() throws IOException {
     BranchWriter open = receive();
     target.flush();

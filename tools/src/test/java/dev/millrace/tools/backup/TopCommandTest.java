@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code aof top} on backups that are written without a server. */
+/** Tests {@code aof top} on backups that the test writes directly, without a server. */
 class TopCommandTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
   private static final long START = 1_700_000_000L;
@@ -49,7 +49,8 @@ class TopCommandTest {
   }
 
   /**
-   * Each list is a segment, written in the next second after START. The base selects database 3.
+   * Writes a backup with one segment per list of commands. The segments are one second apart,
+   * starting after START. The base snapshot selects database 3.
    */
   private static void backUp(Path place, List<List<String>> seconds) throws IOException {
     BackupDirectory directory = new BackupDirectory(Files.createDirectories(place), _ -> {});
@@ -75,7 +76,7 @@ class TopCommandTest {
     backUp(root, List.of(IntStream.range(0, writes).mapToObj(command).toList()));
   }
 
-  /** Commas separate the commands of a second. */
+  /** Writes a backup. Each argument holds the comma-separated commands of one second. */
   private void backUp(String... seconds) throws IOException {
     backUp(root, Stream.of(seconds).map(second -> List.of(second.split(",", -1))).toList());
   }
@@ -253,7 +254,7 @@ class TopCommandTest {
     assertThat(top("--to", at(1)).getLong("writes")).isEqualTo(1);
   }
 
-  /** A server's AOF without a ledger, with a segment for each command. */
+  /** Writes a server AOF with one segment per command and no ledger metadata. */
   private Path writeAof(String... commands) throws IOException {
     Path directory = Files.createDirectory(root.resolve("appendonlydir"));
     List<String> manifest = new ArrayList<>();

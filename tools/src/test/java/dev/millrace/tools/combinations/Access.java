@@ -15,10 +15,14 @@ import java.util.Locale;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
-/** How the processes of a deployment reach each other: names, certificates, users and passwords. */
+/**
+ * The host names, certificates, users and passwords that a test deployment's processes use to
+ * connect to each other.
+ */
 final class Access {
   /**
-   * With {@link Feature#ACL_USERS}, each user has exactly the permissions that the manual lists.
+   * The ACL users. With {@link Feature#ACL_USERS}, each has exactly the permissions that the manual
+   * lists.
    */
   enum User {
     ADMIN("~* &* +@all"),
@@ -38,7 +42,10 @@ final class Access {
       this.rules = rules;
     }
 
-    /** The ACL rules on a voter, which rejects rules for commands that it does not have. */
+    /**
+     * Returns this user's ACL rules for a voter. They differ because a voter rejects rules that
+     * name commands it lacks.
+     */
     private String rulesAtVoters() {
       return switch (this) {
         case ADMIN -> rules;
@@ -69,7 +76,7 @@ final class Access {
     tls = context();
   }
 
-  /** Replaces the files of the certificate and its key. */
+  /** Issues a new certificate, and overwrites the certificate and key files. */
   void renewCertificate() throws Exception {
     certificate = issue();
     tls = context();
@@ -137,8 +144,8 @@ final class Access {
   }
 
   /**
-   * The directives that define a node's or voter's users, and its credentials for connecting to
-   * peers.
+   * Returns the authentication directives of a node or voter: its users, and its credentials for
+   * connecting to peers.
    */
   List<String> logins(Server.Role role) {
     List<String> lines = new ArrayList<>(List.of("masterauth " + password));
@@ -154,7 +161,7 @@ final class Access {
     return lines;
   }
 
-  /** The options of {@code millrace backup}. */
+  /** Returns the authentication and TLS options for {@code millrace backup}. */
   List<String> backupOptions() {
     List<String> options = new ArrayList<>(List.of("--password", password));
     if (plan.has(Feature.ACL_USERS)) {
@@ -174,7 +181,7 @@ final class Access {
     return options;
   }
 
-  /** A connection that has not logged in. */
+  /** Opens an unauthenticated connection. */
   RespClient connect(int port) throws IOException {
     return plan.has(Feature.TLS)
         ? RespClient.over(

@@ -53,7 +53,7 @@ final class Backup implements AutoCloseable {
             home.resolve("log"));
   }
 
-  /** Waits until the present second can be restored. */
+  /** Waits until the backup covers the current time. */
   void awaitCaughtUp() {
     long second = Instant.now().getEpochSecond();
     Waits.until(

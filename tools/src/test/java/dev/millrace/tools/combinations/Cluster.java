@@ -14,7 +14,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Three masters with a replica each: the smallest cluster that fails over by itself. */
+/**
+ * A cluster of three masters with one replica each, the smallest that supports automatic failover.
+ */
 class Cluster extends Deployment {
   private static final int SLOTS = 16_384;
 
@@ -125,7 +127,8 @@ class Cluster extends Deployment {
   }
 
   /**
-   * Repeats CLUSTER FORGET, because the restored nodes.conf may list nodes that were removed later.
+   * Starts a node from a restored volume. Repeats CLUSTER FORGET, because the restored nodes.conf
+   * may list nodes that have since been removed.
    */
   @Override
   final void startRestored(Server node) throws IOException {
@@ -195,8 +198,9 @@ class Cluster extends Deployment {
   }
 
   /**
-   * Runs an atomic import, held open until {@code halfway} returns by pausing the target's replica.
-   * The target is paused too, so that its copy falls behind.
+   * Imports a slot atomically, and runs {@code halfway} in mid-import. The target's replica is
+   * suspended meanwhile, so that the import cannot finish. The target is suspended too, so that its
+   * copy of the slot falls behind.
    */
   final void importSlot(int slot, Shard shard, Runnable halfway) throws Exception {
     Server target = shard.master();

@@ -3,7 +3,7 @@ package dev.millrace.tools.combinations;
 import java.io.IOException;
 import java.util.List;
 
-/** Two shards of two nodes each, whose leaders three voters elect. */
+/** A cluster of two shards with two nodes each. Three voters elect the shard leaders. */
 final class ClusterWithVoters extends Cluster {
   private final Voters voters = new Voters(this);
 

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Features and operations in combination, on real processes. {@code -Dmillrace.seeds=7}, {@code
- * 31-60} or {@code 2,5} selects the seeds. A seed that fails keeps its directory.
+ * Tests combinations of features and operations on real processes. Select seeds with {@code
+ * -Dmillrace.seeds=7}, {@code 31-60} or {@code 2,5}. The directory of a failed run is kept.
  */
 @Tag("server")
 @Tag("long")
@@ -65,7 +65,7 @@ class CombinationsTest {
     try (Workload workload = new Workload(deployment, scratchPort, random.split())) {
       Operator operator = new Operator(deployment, workload, story, random.split());
       List<Operation> operations = site.plan.operations();
-      // A restored volume may predate any of the earlier operations.
+      // If the plan restores a volume, take its snapshot at a random earlier step.
       int restore = operations.indexOf(Operation.RESTORE_VOLUME);
       int snapshot = restore < 0 ? -1 : random.nextInt(restore + 1);
       workload.start();

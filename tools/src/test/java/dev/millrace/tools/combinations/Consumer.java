@@ -17,8 +17,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Consumes every shard's change stream in both ways that the manual describes: building a copy, and
- * reacting to client writes. Each shard's copy is a database on a scratch server.
+ * Consumes every shard's change stream for both uses that the manual describes: copying the
+ * dataset, and reacting to client writes. Each shard is copied into its own database on a scratch
+ * server.
  */
 final class Consumer implements AutoCloseable {
   static final String STREAM = "changes";
@@ -154,7 +155,10 @@ final class Consumer implements AutoCloseable {
         .containsExactlyInAnyOrderEntriesOf(dataset);
   }
 
-  /** A reader that mistook a migration write for a client write would lose keys or act twice. */
+  /**
+   * Checks that slot migration writes never appear as client writes. A consumer would otherwise
+   * lose keys or process a write twice.
+   */
   synchronized void assertSawEachClientWriteAtMostOnceAndNoOther() {
     List<String> writes =
         copies.values().stream().flatMap(copy -> copy.clientWrites.stream()).toList();

@@ -10,12 +10,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The servers of one {@link Kind}, and the manual's procedures for them.
+ * A running deployment of one {@link Kind}: its servers, and the operating procedures from the
+ * manual.
  *
- * <p>Owned by: the test's thread. Clients read the lists of servers.
+ * <p>Owned by: the test's thread. Client threads read the lists of servers.
  */
 abstract class Deployment {
-  /** Long enough that a busy machine causes no failover. */
+  /** The failure detection timeout. It is long enough that a busy machine causes no failover. */
   static final int FAILURE_TIMEOUT_MILLIS = 5_000;
 
   /** The nodes that replicate the same keys. */
@@ -65,7 +66,7 @@ abstract class Deployment {
 
   abstract void start() throws Exception;
 
-  /** Starts a further replica of the shard. */
+  /** Adds a replica to the shard. */
   abstract void addNode(Shard shard) throws Exception;
 
   /** Begins a planned failover. */
@@ -93,10 +94,13 @@ abstract class Deployment {
     throw new IllegalStateException("this deployment has no monitors");
   }
 
-  /** Gives the monitors the new password, while the nodes accept both. */
+  /**
+   * Switches the Sentinels or voters to the new password. At this point, the nodes accept both the
+   * old and the new password.
+   */
   void changeMonitorsPassword() throws Exception {}
 
-  /** The seed servers for clients and the backup. */
+  /** The servers that clients and the backup contact first to discover the masters. */
   List<Server> entryPoints() {
     return monitors.isEmpty() || site.plan.kind().isCluster() ? nodes() : monitors;
   }

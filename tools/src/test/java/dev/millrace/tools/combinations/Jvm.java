@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Starts Millrace programs cheaply, using only the C1 compiler and AOT caches that are reused until
- * the classes change.
+ * Starts programs of the current build with little CPU time, using only the C1 compiler and AOT
+ * caches. The caches are reused until the classes change.
  */
 final class Jvm implements Release {
   /** Host names that the started programs resolve to 127.0.0.1. */
@@ -33,7 +33,7 @@ final class Jvm implements Release {
   private final List<String> classPath = new ArrayList<>();
 
   Jvm() throws Exception {
-    // The JVM caches only classes that come from jars.
+    // Pack class directories into jars, because the AOT cache holds only classes from jars.
     Map<String, String> jarsToMake = new TreeMap<>();
     StringBuilder version = new StringBuilder(Runtime.version().toString());
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
@@ -78,8 +78,8 @@ final class Jvm implements Release {
   }
 
   /**
-   * The AOT training run. A voter and a node with all features load most of the classes that any
-   * program needs.
+   * Performs the AOT training run. It starts a voter and a node with all features, which together
+   * load most of the classes that any program needs.
    */
   private void train() throws Exception {
     Plan plan = new Plan(0, Kind.CLUSTER_WITH_VOTERS, EnumSet.allOf(Feature.class), List.of());
@@ -101,8 +101,8 @@ final class Jvm implements Release {
   }
 
   /**
-   * Builds a command that uses this role's AOT cache, or creates the cache on exit if it is
-   * missing.
+   * Builds a command line that uses the role's AOT cache. If the cache is missing, the process
+   * creates it on exit.
    */
   ProcessBuilder program(Server.Role role, Class<?> main, List<String> arguments) {
     Path cache = directory.resolve(role == Server.Role.VOTER ? "voter.aot" : "node.aot");

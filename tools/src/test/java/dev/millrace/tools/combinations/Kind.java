@@ -16,7 +16,7 @@ enum Kind {
     return this == VOTERS || this == CLUSTER_WITH_VOTERS;
   }
 
-  /** A monitor is a Sentinel or a voter. */
+  /** Whether the deployment has Sentinels or voters. */
   boolean hasMonitors() {
     return this == SENTINEL || hasVoters();
   }

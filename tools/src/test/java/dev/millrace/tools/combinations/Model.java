@@ -20,23 +20,23 @@ import java.util.stream.Stream;
  * <p>Thread-safe.
  */
 final class Model {
-  /** The number of a write that deletes its key. */
+  /** The special write number that stands for a DEL. */
   static final int DELETE = -1;
 
   /** The acknowledgement time of a write that was never acknowledged. */
   static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * A server timestamps a write with the start of its round, which on a busy machine can precede
-   * the send time. A write sent up to this long after a given time may therefore count as earlier.
+   * How far a write's server timestamp may precede the time the client sent it. The server uses the
+   * start time of its executor loop iteration, which can be earlier on a busy machine.
    */
   static final long ROUND_MILLIS_MAX = 200;
 
   record Write(int number, String node, long sentMillis, long acknowledgedMillis) {}
 
   /**
-   * From {@code failedMillis} on, writes that the node acknowledged between {@code fromMillis} and
-   * {@code toMillis} may be missing.
+   * A permitted loss of writes. After {@code failedMillis}, the writes that the node acknowledged
+   * between {@code fromMillis} and {@code toMillis} may be missing.
    */
   record Loss(String node, long failedMillis, long fromMillis, long toMillis) {
     boolean excuses(Write write, long atMillis) {
@@ -59,8 +59,8 @@ final class Model {
   }
 
   /**
-   * Describes each key whose value is impossible at the given time, with its value and write
-   * history.
+   * Finds the keys whose values are impossible at the given time. Returns the name, value and write
+   * history of each.
    */
   synchronized List<String> violations(Map<String, String> dataset, long atMillis) {
     Set<String> keys = new TreeSet<>(writes.keySet());

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The oracle of {@link CombinationsTest}. */
+/** Tests {@link Model}, which {@link CombinationsTest} uses to validate datasets. */
 class ModelTest {
   private final Model model = new Model();
 

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
 /**
- * Performs operations as the manual describes them, and records in the model which writes each may
- * lose.
+ * Performs operations as the manual describes them. Records in the {@link Model} which writes an
+ * operation is allowed to lose.
  */
 final class Operator {
   private final Deployment deployment;
@@ -92,7 +92,8 @@ final class Operator {
     bringUp(operation, shard, node, wasMaster);
     deployment.awaitReady();
     if (wasMaster) {
-      // A new backup branch is restorable only once it has its base.
+      // The backup may have started a new history, which is restorable only once its base snapshot
+      // is complete.
       workload.awaitBackup();
       story.skipRestores();
       if (mayLoseWrites(operation, shard.master() != node)) {
@@ -110,14 +111,16 @@ final class Operator {
     return switch (kind) {
       case VOTERS, CLUSTER_WITH_VOTERS -> false;
       case SINGLE -> operation == Operation.LOSE_VOLUME || operation == Operation.RESTORE_VOLUME;
-      // A master that returns during an election accepts writes until it learns the result.
+      // Even a clean restart can lose writes: a master that returns during an election accepts
+      // writes until it learns that it was replaced.
       case SENTINEL, CLUSTER -> operation != Operation.RESTART_NODE || wasReplaced;
     };
   }
 
   private void bringUp(Operation operation, Shard shard, Server node, boolean wasMaster)
       throws Exception {
-    // Sentinels do not detect a master that returns with older data.
+    // Wait for the failover in this case, because Sentinels do not detect a master that restarts
+    // with older data.
     boolean mustWait = kind == Kind.SENTINEL && operation == Operation.RESTORE_VOLUME;
     if ((random.nextInt(3) == 0 || mustWait) && wasMaster && kind != Kind.SINGLE) {
       story.add("  which stays down until it has a successor");
@@ -143,8 +146,8 @@ final class Operator {
     deployment.awaitReady();
     if (old == shard.master()) {
       failOver(shard);
-      // A backup configured with only the old address discovers the new master through the old
-      // node.
+      // Keep the old node until the backup has found the new master, because the backup may know
+      // only the old node's address.
       workload.awaitBackup();
     }
     deployment.removeNode(shard, old);

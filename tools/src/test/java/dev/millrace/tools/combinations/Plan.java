@@ -10,9 +10,13 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** The deployment and the operations of one seed. It depends on nothing but the seed. */
+/**
+ * The deployment kind, features and operations of one test run, determined entirely by the seed.
+ */
 record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operations) {
-  /** Seeds from 1 to this value together cover every allowed pair. */
+  /**
+   * The number of seeds needed for pairwise coverage of deployment kinds, features and operations.
+   */
   static final int COVERING_SEEDS = 30;
 
   private static final int FEATURES = 3;
@@ -20,8 +24,8 @@ record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operati
   private static final int CANDIDATES = 60;
 
   /**
-   * Draws a plan that favours uncovered pairs, because purely random plans would need hundreds of
-   * seeds to cover all pairs.
+   * Generates the seed's plan, preferring {@link #pairs} that lower seeds do not cover. Purely
+   * random plans would need hundreds of seeds for pairwise coverage.
    */
   static Plan of(long seed) {
     Set<Set<Enum<?>>> covered = new HashSet<>();

@@ -7,7 +7,7 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The plans that {@link CombinationsTest} runs. */
+/** Tests the generation of plans for {@link CombinationsTest}. */
 class PlanTest {
   @Test
   void shouldCoverEveryPairThatTheManualAllows() {

@@ -32,7 +32,7 @@ final class PreviousRelease implements Release {
           .isZero();
       Files.move(draft, home);
     }
-    // The launcher builds its checkout if necessary.
+    // Running the launcher script builds the checkout if necessary.
     Process build = new ProcessBuilder(launcher(), "--version").redirectErrorStream(true).start();
     assertThat(build.getInputStream()).asString(UTF_8).contains("Millrace " + VERSION);
   }

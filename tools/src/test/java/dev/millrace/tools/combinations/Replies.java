@@ -18,7 +18,7 @@ final class Replies {
     throw new IllegalStateException(RespClient.render(reply));
   }
 
-  /** The keys of the selected database, which are all strings. */
+  /** Returns all keys and values of the selected database. All values must be strings. */
   static Map<String, String> dataset(RespClient client) {
     Map<String, String> data = new TreeMap<>();
     List<?> keys = list(client.call("KEYS", "*"));

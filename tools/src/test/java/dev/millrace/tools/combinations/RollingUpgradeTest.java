@@ -18,12 +18,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The changelog's rolling upgrade from the previous release and its way back, while clients write.
+ * Tests a rolling upgrade from the previous release, and the downgrade back, while clients write.
+ * Follows the procedure in the changelog.
  */
 @Tag("server")
 @Tag("long")
 class RollingUpgradeTest {
-  /** Long enough that the stream has a checksum before it, which 0.2.0 does not know. */
+  /**
+   * A value long enough that its command is preceded by a checksum in the replication stream.
+   * Release 0.2.0 predates such checksums.
+   */
   private static final String LONG_VALUE = "v".repeat(5000);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -74,7 +78,10 @@ class RollingUpgradeTest {
     return node.run("INFO", "server").contains("millrace_version:" + PreviousRelease.VERSION);
   }
 
-  /** Sentinels or voters first, then each replica, and its master after a planned failover. */
+  /**
+   * Performs a rolling restart, starting with the Sentinels or voters. In each shard it restarts
+   * the replica, fails over, and restarts the former master.
+   */
   private void restartAll(Deployment deployment, Operator operator, Workload workload)
       throws Exception {
     for (Server monitor : deployment.monitors) {

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node, Sentinel or voter, with its address, configuration file, volume and, while running, its
- * process.
+ * A node, Sentinel or voter of a test deployment. It has an address, a configuration file, a
+ * volume, and a process while it runs.
  *
  * <p>Owned by: the test's thread; {@link #connect} may be called from any thread.
  */
@@ -174,7 +174,7 @@ final class Server implements AutoCloseable {
     return client().text(command);
   }
 
-  /** A field of {@code INFO replication}; empty if there is none. */
+  /** Returns a field of {@code INFO replication}, or an empty string if the field is missing. */
   String info(String field) {
     return run("INFO", "replication")
         .lines()

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.List;
 
-/** One server. It has a replica only while it is being replaced. */
+/**
+ * A deployment of a single server. A replica exists only temporarily, while the server is being
+ * replaced.
+ */
 final class SingleServer extends Deployment {
   /** Ensures that a crash loses no acknowledged write. */
   private static final String DURABLE = "appendfsync always";

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** The working directory of one seed, and all servers created for it. */
+/** The working directory and all servers of one test run. */
 final class Site implements AutoCloseable {
   final Plan plan;
   final Jvm jvm;
@@ -25,7 +25,7 @@ final class Site implements AutoCloseable {
     access = new Access(plan, root);
   }
 
-  /** Servers run this release from their next start on. */
+  /** Sets the release that servers will run after their next restart. */
   void install(Release next) {
     release = next;
   }
@@ -35,7 +35,10 @@ final class Site implements AutoCloseable {
     return servers.getLast();
   }
 
-  /** Finds the server by its announced address, which must use its configured host name. */
+  /**
+   * Finds the server with this announced address. The host must match the server's configured host
+   * name exactly.
+   */
   Server at(String address) {
     return servers.stream()
         .filter(server -> server.address().equals(address))

@@ -8,7 +8,10 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
-/** The event log of one seed, and the seconds at which point-in-time restores are verified. */
+/**
+ * The event log of one test run. Also holds the times at which point-in-time restores will be
+ * checked.
+ */
 final class Story {
   private final List<String> lines = new ArrayList<>();
   private final SortedSet<Long> secondsToRestore = new TreeSet<>();
@@ -19,14 +22,14 @@ final class Story {
   }
 
   /**
-   * Excludes all earlier times from restore checks, because the manual guarantees no restore to a
-   * time when a master was down.
+   * Makes later random restore checks skip all times up to now. The manual does not guarantee a
+   * restore to a time when a master was down.
    */
   void skipRestores() {
     restorableFromSecond = Instant.now().getEpochSecond() + 1;
   }
 
-  /** Picks a random second since the previous pick for a restore check. */
+  /** Selects a random second for a restore check, between the previous call and now. */
   void drawSecond(SplittableRandom random) {
     long now = Instant.now().getEpochSecond();
     secondsToRestore.add(

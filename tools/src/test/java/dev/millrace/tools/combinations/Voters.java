@@ -74,8 +74,8 @@ final class Voters {
   }
 
   /**
-   * Restarts all voters together, because the Raft port reads its password at startup and rejects
-   * peers with a different one.
+   * Restarts all voters together with the new password. A voter reads the Raft password only at
+   * startup, and rejects peers that use another one.
    */
   void changePassword() throws IOException {
     voters.forEach(Server::stop);
@@ -83,8 +83,8 @@ final class Voters {
   }
 
   /**
-   * Retries on TRYAGAIN. The first attempt may still take effect, so an error on a retry is
-   * tolerated.
+   * Runs a command, retrying on TRYAGAIN. A retry may return another error, because the first
+   * attempt may have taken effect.
    */
   private static void untilDecided(Server node, Object... command) {
     List<String> replies = new ArrayList<>();

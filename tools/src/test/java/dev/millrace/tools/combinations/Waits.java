@@ -3,7 +3,7 @@ package dev.millrace.tools.combinations;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ThrowingRunnable;
 
-/** Waiting for conditions, with a timeout that a busy machine does not reach. */
+/** Helpers that wait for a condition, with a timeout long enough for a busy machine. */
 final class Waits {
   private Waits() {}
 

@@ -71,7 +71,10 @@ final class Workload implements AutoCloseable {
     }
   }
 
-  /** While the backup restarts, another deployment is pointed at its directory. */
+  /**
+   * Restarts the backup. While it is stopped, checks that another deployment cannot back up into
+   * the same directory.
+   */
   void restartBackupAfterAnotherDeployment() throws Exception {
     Backup files = backup.orElseThrow();
     files.close();

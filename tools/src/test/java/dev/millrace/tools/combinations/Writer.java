@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Writer implements AutoCloseable {
   /**
-   * Most keys are written only once, so a master that restarts empty permanently lacks more than
-   * half of them.
+   * The number of keys per writer. Most are written only once, so a master that restarts empty
+   * never regains even half of them.
    */
   static final int KEYS = 24;
 
@@ -102,7 +102,9 @@ final class Writer implements AutoCloseable {
     acknowledged.incrementAndGet();
   }
 
-  /** Records the write in the model unless the reply says that it did not run. */
+  /**
+   * Sends a write. Records it in the model, unless the reply shows that the write was not executed.
+   */
   private @Nullable Object send(Server node, String key, int number) throws IOException {
     RespClient client = connection(node);
     long sentMillis = System.currentTimeMillis();

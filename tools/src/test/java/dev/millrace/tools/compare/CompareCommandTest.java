@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
-/** {@code millrace compare} on a master and its replica. */
+/** Tests {@code millrace compare} on a master and its replica. */
 @Tag("server")
 class CompareCommandTest {
   @TempDir Path directory;

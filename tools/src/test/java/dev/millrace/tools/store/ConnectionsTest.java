@@ -80,8 +80,8 @@ class ConnectionsTest {
               + source);
       assertThat(status(List.of(container))).contains("Add --instance-metadata");
     }
-    // With no region and defaults mode "auto", the SDK's own AssumeRole and web identity providers
-    // would call the metadata service.
+    // Use defaults mode "auto" without a region. That would make the AWS SDK's own AssumeRole and
+    // web identity providers call the metadata service.
     config(
         "[default]\ndefaults_mode = auto\nrole_arn = r\nsource_profile = default\naws_access_key_id = a\naws_secret_access_key = b");
     status(List.of());
@@ -187,7 +187,10 @@ class ConnectionsTest {
     }
   }
 
-  /** Runs the command in a process of its own, because the SDK reads the real environment. */
+  /**
+   * Runs {@code backup status} in a separate process, because the AWS SDK reads real environment
+   * variables.
+   */
   private String status(List<String> variables, String... options) {
     List<String> command =
         new ArrayList<>(

@@ -26,8 +26,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves a store on loopback as the bucket {@code backups}. It checks no signature, and lists in
- * short pages.
+ * A fake S3 server on loopback that serves an {@link ObjectStore} as the bucket {@code backups}. It
+ * does not check signatures, and returns listings in small pages.
  */
 public final class FakeS3 implements AutoCloseable {
   /** A dummy access key ID. */
@@ -102,7 +102,7 @@ public final class FakeS3 implements AutoCloseable {
     return requests;
   }
 
-  /** Gives every object this storage class in listings. */
+  /** Makes listings report this storage class for every object. */
   public void listAs(String name) {
     storageClass = name;
   }

@@ -21,7 +21,10 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** An HTTP proxy on loopback that injects faults. It leaves the signed headers as they are. */
+/**
+ * An HTTP proxy on loopback that injects faults. It does not modify the headers covered by the S3
+ * signature.
+ */
 public final class FaultyProxy implements AutoCloseable {
   /** The fault injected into a request. */
   public enum Fault {
@@ -38,7 +41,8 @@ public final class FaultyProxy implements AutoCloseable {
     STALL;
 
     /**
-     * Returns a random fail-fast fault with the given probability in percent, and otherwise NONE.
+     * Returns a random fault with a probability of {@code percent}, and otherwise NONE. Only faults
+     * that fail immediately are chosen.
      */
     public static Fault quickOrNone(SplittableRandom random, int percent) {
       return random.nextInt(100) < percent
@@ -57,7 +61,7 @@ public final class FaultyProxy implements AutoCloseable {
   private final AtomicInteger injected = new AtomicInteger();
   private Supplier<Fault> otherwise = () -> Fault.NONE;
 
-  /** Starts on a free port, in front of a port on loopback. */
+  /** Starts a proxy on a free port that forwards to {@code targetPort} on loopback. */
   public FaultyProxy(int targetPort) throws IOException {
     this.targetPort = targetPort;
     threads.execute(this::accept);
@@ -68,12 +72,15 @@ public final class FaultyProxy implements AutoCloseable {
     return "http://127.0.0.1:" + listener.getLocalPort();
   }
 
-  /** Sets the faults of the next requests. */
+  /** Queues faults for the next requests, one per request. */
   public synchronized void next(Fault... faults) {
     next.addAll(List.of(faults));
   }
 
-  /** Sets the fault of each further request. The supplier is called by one thread at a time. */
+  /**
+   * Sets the source of faults for when none is queued. The supplier is called by one thread at a
+   * time.
+   */
   public synchronized void otherwise(Supplier<Fault> faults) {
     otherwise = faults;
   }

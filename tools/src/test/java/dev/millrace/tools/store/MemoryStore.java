@@ -20,8 +20,8 @@ public final class MemoryStore implements ObjectStore {
   }
 
   /**
-   * A callback around store calls. It runs outside the store's lock, so it may throw, block or use
-   * the store.
+   * A callback that runs before or after each store operation. It runs outside the store's lock, so
+   * it may throw, block or use the store.
    */
   public interface Hook {
     /** Does nothing. */
@@ -43,12 +43,12 @@ public final class MemoryStore implements ObjectStore {
   private volatile Hook after = Hook.NONE;
   private volatile boolean honorsConditions = true;
 
-  /** An empty store on the system's clock. */
+  /** Creates an empty store that uses the system clock. */
   public MemoryStore() {
     this(InstantSource.system());
   }
 
-  /** An empty store. */
+  /** Creates an empty store that uses the given clock. */
   public MemoryStore(InstantSource clock) {
     this(new TreeMap<>(), clock);
   }
@@ -58,7 +58,7 @@ public final class MemoryStore implements ObjectStore {
     this.clock = clock;
   }
 
-  /** Another client of the same objects, with hooks of its own. */
+  /** Returns another client that shares this store's objects but has its own hooks. */
   public MemoryStore client() {
     return new MemoryStore(objects, clock);
   }
@@ -70,13 +70,16 @@ public final class MemoryStore implements ObjectStore {
     }
   }
 
-  /** Sets the hook before each call. If it throws, the call has no effect. */
+  /** Sets the hook that runs before each call. If the hook throws, the call has no effect. */
   public MemoryStore before(Hook hook) {
     before = hook;
     return this;
   }
 
-  /** Sets the hook after each successful call. If it throws, the reply is lost. */
+  /**
+   * Sets the hook that runs after each successful call. Throwing from the hook simulates a lost
+   * reply.
+   */
   public MemoryStore after(Hook hook) {
     after = hook;
     return this;
@@ -88,7 +91,7 @@ public final class MemoryStore implements ObjectStore {
     return this;
   }
 
-  /** A failure for a hook to throw. */
+  /** Creates an UNAVAILABLE exception for a hook to throw. */
   public static StoreException unavailable(String name) {
     return new StoreException(Kind.UNAVAILABLE, name + ": injected failure");
   }

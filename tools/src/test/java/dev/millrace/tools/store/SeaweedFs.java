@@ -10,8 +10,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SeaweedFS of this {@link NetworkNamespace}. It has the bucket {@code backups}, and knows the
- * key of {@link FakeS3}.
+ * A SeaweedFS S3 server shared by the tests in one {@link NetworkNamespace}. It has the bucket
+ * {@code backups}, and accepts the dummy credentials of {@link FakeS3}.
  */
 public final class SeaweedFs {
   private static final int PORT = 8333;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The client against a real store, through a proxy that injects faults. */
+/** Tests the S3 client against a real SeaweedFS, through a proxy that injects faults. */
 @Tag("server")
 @Tag("long")
 @Timeout(300)

@@ -32,8 +32,8 @@ final class Stores {
   }
 
   /**
-   * Asserts that the call fails with the given kind and a one-line message without secrets, and
-   * returns the message.
+   * Asserts that the call fails with the given kind of error, and returns the message. The message
+   * must be one line and contain no secret.
    */
   static String failure(StoreException.Kind kind, Executable call) {
     StoreException failure = assertThrows(StoreException.class, call);

@@ -7,7 +7,7 @@ import dev.millrace.engine.testing.RespClient;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The ACL category {@code bloom}. */
+/** Tests the ACL category {@code bloom}. */
 @Tag("server")
 class BloomCategoryTest {
   @Test

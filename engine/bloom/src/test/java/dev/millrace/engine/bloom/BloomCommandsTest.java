@@ -95,7 +95,7 @@ class BloomCommandsTest {
   @Test
   void shouldRoundTripAFilterThroughScandumpDumpAndCopy() {
     fill("f", 5_000);
-    // In chunks, with BF.SCANDUMP and BF.LOADCHUNK.
+    // Copy the filter in chunks, with BF.SCANDUMP and BF.LOADCHUNK.
     String iterator = "0";
     while (true) {
       String reply = runner.wire("BF.SCANDUMP", "f", iterator);
@@ -106,7 +106,7 @@ class BloomCommandsTest {
       byte[] data = bulk(reply.substring(reply.indexOf('$')));
       assertThat(runner.wire("BF.LOADCHUNK", "pieces", iterator, data)).isEqualTo("+OK\r\n");
     }
-    // As a whole, with DUMP and RESTORE or with COPY.
+    // Copy the whole filter at once, with DUMP and RESTORE, and with COPY.
     byte[] dump = bulk(runner.wire("DUMP", "f"));
     assertThat(runner.wire("RESTORE", "whole", "0", dump)).isEqualTo("+OK\r\n");
     assertThat(runner.wire("COPY", "f", "copy")).isEqualTo(":1\r\n");

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a Bloom filter survives a restart, both from AOF commands and from a base. */
+/**
+ * Tests that a restart recovers a Bloom filter, both from AOF commands and from a base snapshot.
+ */
 @Timeout(60)
 @Tag("server")
 class BloomRestartTest {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Bloom filters under snapshots, compaction and lazy freeing. */
+/** Tests Bloom filters during snapshots, memory compaction and lazy freeing. */
 class BloomTypeTest {
   private static final int PAGE_BYTES = 4096;
 
@@ -23,7 +23,10 @@ class BloomTypeTest {
     }
   }
 
-  /** The last filter spans many pages, and some writes cross page boundaries. */
+  /**
+   * Returns a random write. One filter spans many memory pages, and some writes to it cross page
+   * boundaries.
+   */
   private static List<Object> write(SplittableRandom random) {
     String large = ModuleTypeModel.KEYS.getLast();
     String small = ModuleTypeModel.KEYS.get(random.nextInt(2));

@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bloom filters of an unknown encoding version, with {@code skip-unsupported-types}. */
+/**
+ * Tests how {@code skip-unsupported-types} treats Bloom filters with an unknown encoding version.
+ */
 @Tag("server")
 class SkippedFiltersTest {
   private static final String[] SKIPPING = {"--skip-unsupported-types", "yes"};

@@ -198,8 +198,8 @@ class ChangeStreamTest {
   }
 
   /**
-   * Copies the change entries into a Redis Stream, then sends the same random commands to both
-   * servers.
+   * Copies the change entries into a Redis Stream on redis-server, then sends the same random
+   * commands to Millrace and Redis.
    */
   @Test
   @Tag("long")
@@ -304,7 +304,7 @@ class ChangeStreamTest {
             mortal.restart();
             client = mortal.client();
           };
-      // Entries acknowledged in the last second may be redelivered.
+      // Entries acknowledged in the last second before a crash may be redelivered.
       assertThat(readAcrossThreeRestarts(nextLife)).hasSizeGreaterThanOrEqualTo(150);
     }
   }

@@ -29,7 +29,10 @@ class ChangesThroughFailoverTest {
     return changes.stream().map(change -> change.field("key")).toList();
   }
 
-  /** Leaves "shared" on both servers, "lost" on the old master and "kept…" on the new one. */
+  /**
+   * Makes the servers diverge. Both have the key "shared", only the old master has "lost", and only
+   * the new master has "kept1" and "kept2".
+   */
   private void diverge() {
     master.text("SET", "shared", 1);
     replica.catchUpWith(master);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that consumer group state survives a kill immediately after the reply. */
+/** Tests that consumer group state survives when the server is killed right after replying. */
 @Timeout(120)
 @Tag("server")
 class GroupsAfterCrashTest {
@@ -25,7 +25,8 @@ class GroupsAfterCrashTest {
       RespClient client = server.client();
       client.text("XGROUP", "CREATE", KEY, "g", 0);
       client.text("EVAL", "for i = 1, ARGV[1] do redis.call('SET', 'k', i) end", 0, CHANGES);
-      // Read more entries than are journaled at delivery time.
+      // Read so many entries that not all deliveries are written to the consumer group journal at
+      // once.
       List<String> ids = read(client, CHANGES - 10);
       List<Object> most = new ArrayList<>(List.of("XACK", KEY, "g"));
       most.addAll(ids.subList(3, ids.size()));
@@ -51,7 +52,7 @@ class GroupsAfterCrashTest {
       }
       node.rewrite();
       node.server.stop();
-      // The journal applies the retention limits once a second.
+      // Load slowly, so that retention, which runs once a second, runs during startup.
       node.server.restart("--aof-retention-size", "0", "--key-load-delay", "150000");
       assertThat(node.readGroup(">", 100)).hasSize(20);
     }

@@ -8,7 +8,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests reads around changes that exceed the reply size limit, and reads after pruning. */
+/**
+ * Tests reading the change stream when changes exceed the reply size limit, and after AOF segments
+ * are deleted.
+ */
 @Timeout(90)
 @Tag("server")
 @Tag("long")

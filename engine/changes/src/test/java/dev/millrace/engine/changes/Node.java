@@ -117,7 +117,7 @@ final class Node implements AutoCloseable {
     server.restart();
   }
 
-  /** Writes a base, and waits until it is complete. */
+  /** Runs BGREWRITEAOF and waits until the new base snapshot is complete. */
   void rewrite() {
     until(() -> wire("BGREWRITEAOF").startsWith("+"));
     until(() ->

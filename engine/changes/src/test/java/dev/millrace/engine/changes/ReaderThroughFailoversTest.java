@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A reader that follows the resume instructions in error replies ends up with an exact copy of the
- * master.
+ * Tests that a change stream reader keeps an exact copy of the master across failovers. The reader
+ * resumes where the error replies tell it to.
  */
 @Timeout(180)
 @Tag("server")
@@ -89,7 +89,7 @@ class ReaderThroughFailoversTest {
 
   private void read(int batches) {
     for (int batch = 0; batch < batches; batch++) {
-      // Segments are pruned in the background, so any read may be the first to get an error.
+      // Any read may fail, because retention deletes segments in the background.
       Object reply = master.replyToRead(position, 1 + random.nextInt(10));
       if (reply instanceof RespError error) {
         recover(error.text());

@@ -108,8 +108,8 @@ class ReadersTest {
   }
 
   /**
-   * Restarts from an RDB that a stock server saved without a replication ID, and returns the
-   * snapshot entries.
+   * Restarts the server from an RDB that has no replication ID, saved by stock Redis. Returns the
+   * change stream's snapshot entries.
    */
   private List<Change> restartFromRdbFile() {
     node.server.stop();
@@ -306,7 +306,7 @@ class ReadersTest {
             values.add(stat.split(" ", -1)[NICE_FIELD]);
           }
         } catch (IOException e) {
-          // Another thread has ended since the directory was listed.
+          // The thread exited after the directory was listed.
         }
       }
     }

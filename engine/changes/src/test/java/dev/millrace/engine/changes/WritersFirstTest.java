@@ -11,7 +11,10 @@ class WritersFirstTest {
   private double load = 1;
   private final WritersFirst writersFirst = new WritersFirst(() -> load, 2, 0);
 
-  /** Returns the pause after 1 ms of reading, one second after the previous load sample. */
+  /**
+   * Returns how long a reader must pause after 1 ms of reading. Tests call this once per simulated
+   * second.
+   */
   private long pause(int second, long offset, long behind) {
     return writersFirst.pauseNanos(1_000_000, second * SECOND, offset, behind, RETENTION_BYTES);
   }

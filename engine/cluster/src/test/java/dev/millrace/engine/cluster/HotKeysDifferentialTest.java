@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** HOTKEYS compared with Redis 8.8, in a cluster and outside one. Only times are masked. */
+/**
+ * Compares HOTKEYS with Redis 8.8, with and without cluster mode. Replies must match except for
+ * time values.
+ */
 @Timeout(300)
 @Tag("server")
 @Tag("long")

@@ -38,8 +38,8 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Tests a mixed cluster of Millrace and stock Redis nodes under writes from unmodified client
- * libraries. {@code redis-cli} creates it with three masters and one replica each.
+ * Tests a mixed cluster of Millrace and stock Redis nodes while unmodified client libraries write
+ * to it. {@code redis-cli} creates the cluster with three masters, each with one replica.
  */
 @Timeout(300)
 @Tag("server")
@@ -62,7 +62,7 @@ class MixedClusterTest {
       String[] arguments = {
         "--cluster-enabled", "yes", "--cluster-node-timeout", "2000", "--cluster-port", busPort
       };
-      // Masters: ours, stock, ours; their replicas: stock, ours, ours.
+      // One master (node 1) and one replica (node 3) are stock Redis. The rest are Millrace.
       boolean stock = i == 1 || i == 3;
       ProcessPeer node = stock ? RealRedis.start(arguments) : LiveServer.startLean(arguments);
       nodes.add(node);

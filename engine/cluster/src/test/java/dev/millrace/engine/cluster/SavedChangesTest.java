@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A CLUSTER command is acknowledged only after its change is saved to nodes.conf. */
+/** Tests that a CLUSTER command is acknowledged only after its change is saved to nodes.conf. */
 @Timeout(60)
 @Tag("server")
 class SavedChangesTest {
@@ -29,7 +29,7 @@ class SavedChangesTest {
       assertThat(addSlot(server.client(), 7)).isEqualTo("*2\r\n+OK\r\n+PONG\r\n");
       assertThat(Files.readString(file)).contains("connected 7\n");
 
-      // A running node may save the file again between these two steps.
+      // Suspend the node, so that it cannot recreate nodes.conf before a directory takes that name.
       Signals.freeze(server.processId());
       Files.delete(file);
       Files.createDirectories(file.resolve("obstacle"));

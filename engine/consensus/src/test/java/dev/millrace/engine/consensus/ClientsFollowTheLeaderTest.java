@@ -42,7 +42,10 @@ class ClientsFollowTheLeaderTest {
                 .isEqualTo("OK"));
   }
 
-  /** Returns the former leader. */
+  /**
+   * Injects a fault that changes the leader, and waits until all client libraries write again.
+   * Returns the former leader's index.
+   */
   private static int change(
       String name, LiveGroup group, LibraryWriters writers, IntConsumer fault) {
     int leader = group.awaitLeader(1);

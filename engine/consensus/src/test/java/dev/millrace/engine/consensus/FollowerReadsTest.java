@@ -47,7 +47,8 @@ class FollowerReadsTest {
 
       group.cutOff(follower);
       group.cutOff(1 - follower);
-      // Until its read lease ends, the follower rightly serves the last acknowledged value.
+      // Wait for the follower's read lease to expire. Until then it may serve the last acknowledged
+      // value.
       String reply =
           await()
               .atMost(Duration.ofSeconds(20))

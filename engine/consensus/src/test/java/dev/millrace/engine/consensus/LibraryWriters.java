@@ -27,7 +27,8 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisSentinelClient;
 
 /**
- * Six client libraries with default settings, which take a voter for a Sentinel and keep writing.
+ * Writes continuously through six client libraries with default settings. Each library finds the
+ * leader by using a voter as its Sentinel.
  */
 final class LibraryWriters implements AutoCloseable {
   static final List<String> NAMES =
@@ -78,7 +79,10 @@ final class LibraryWriters implements AutoCloseable {
     repeat("redisson", () -> redisson.getBucket("redisson").set("v"));
   }
 
-  /** Redisson would refuse a single Sentinel. */
+  /**
+   * Creates a Redisson client. Disables the Sentinel list check, which rejects setups with only one
+   * Sentinel.
+   */
   static RedissonClient redisson(int voterPort) {
     Config config = new Config().setCodec(StringCodec.INSTANCE);
     config
@@ -132,7 +136,9 @@ final class LibraryWriters implements AutoCloseable {
     }
   }
 
-  /** The libraries that have had no write acknowledged since that {@link System#nanoTime}. */
+  /**
+   * Returns the libraries with no acknowledged write since the given {@link System#nanoTime} value.
+   */
   List<String> stuckSince(long nanos) {
     return NAMES.stream()
         .filter(name -> lastSuccess.getOrDefault(name, nanos) - nanos <= 0)

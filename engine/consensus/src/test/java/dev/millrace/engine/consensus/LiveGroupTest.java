@@ -66,7 +66,7 @@ class LiveGroupTest {
     }
   }
 
-  /** Injects the next kind of leader failure, in rotation, for a random duration. */
+  /** Makes the leader fail for a random duration. {@code round} selects the kind of failure. */
   private static String fail(LiveGroup group, SplittableRandom random, int round)
       throws IOException, InterruptedException {
     int leader = group.awaitLeader(1);

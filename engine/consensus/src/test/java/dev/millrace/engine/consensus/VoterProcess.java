@@ -15,7 +15,7 @@ final class VoterProcess implements AutoCloseable {
   private final String voters;
   private ServerProcess process;
 
-  /** Starts a voter with the given voter list, which need not include itself. */
+  /** Starts a voter. The list {@code voters} need not include the new voter. */
   VoterProcess(int port, String voters) throws IOException, InterruptedException {
     this.port = port;
     this.voters = voters;

@@ -56,7 +56,7 @@ class VotersTest {
     }
   }
 
-  /** Retries an assertion that may first see TRYAGAIN or a lagging voter. */
+  /** Retries an assertion until it passes, because a voter may lag or reply TRYAGAIN at first. */
   private static void soon(ThrowingRunnable assertion) {
     await().atMost(Duration.ofSeconds(60)).untilAsserted(assertion);
   }
@@ -211,8 +211,8 @@ class VotersTest {
       }
       soon(() -> assertThat(lead(voters.get(0), 1, "a")).startsWith("[granted"));
       assertThat(lead(voters.get(1), 1, "b")).startsWith("[refused, id, 1");
-      // Wait for all voters: a voter without state may have lost its disk, so it does not count
-      // towards a quorum.
+      // Wait until every voter has Raft state. A voter without state does not count towards a
+      // quorum, because it may have lost its disk.
       await()
           .atMost(Duration.ofSeconds(60))
           .until(() -> voters.stream().allMatch(each -> known(each).startsWith("[granted, id, 1")));
@@ -227,7 +227,7 @@ class VotersTest {
             .isEqualTo("[message, +switch-master, g 10.0.0.1 6379 10.0.0.2 6380]");
       }
 
-      // Any two voters form a quorum, whichever was the Raft leader.
+      // Kill each voter in turn, including the Raft leader. The other two still form a quorum.
       for (VoterProcess lost : List.copyOf(voters)) {
         lost.kill();
         VoterProcess other = voters.get((voters.indexOf(lost) + 1) % voters.size());
@@ -242,10 +242,10 @@ class VotersTest {
       voters.get(1).kill();
       voters.get(2).kill();
       soon(() -> assertThat(lead(voters.get(0), 3, "a")).contains(NO_MAJORITY));
-      // A quorum is required even if the local voter list already matches the request.
+      // Even a no-op, such as removing a non-member, requires a quorum.
       soon(() -> assertThat(change(voters.get(0), "REMOVE", fourth)).contains(NO_MAJORITY));
-      // This attempt fails after sending the voter list to the new voter, which must not block a
-      // retry.
+      // This ADD fails after the new voter has received the voter list. The retry below must still
+      // succeed.
       soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).contains(NO_MAJORITY));
       voters.get(1).restart();
       voters.get(2).restart();

@@ -28,7 +28,7 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.json.Path2;
 
-/** The JSON APIs of stock clients, under both protocols. */
+/** Tests the JSON APIs of unmodified client libraries, with RESP2 and RESP3. */
 @Tag("server")
 @Tag("long")
 class JsonClientsTest {
@@ -78,7 +78,8 @@ class JsonClientsTest {
         assertThat(lettuce.jsonMerge("k", JsonPath.ROOT_PATH, "{\"name\":null}")).isEqualTo("OK");
         assertThat(lettuce.jsonArrappend("k", tags, "1", "2")).containsExactly(3L);
         assertThat(lettuce.jsonToggle("k", JsonPath.of("$.on"))).containsExactly(0L);
-        // Under RESP2 Lettuce cannot read the reply to a JSONPath, which is the text of an array.
+        // Use a legacy path. With a JSONPath the RESP2 reply is a JSON array as text, which Lettuce
+        // cannot parse.
         assertThat(lettuce.jsonNumincrby("k", JsonPath.of(".n"), 2))
             .map(Number::longValue)
             .containsExactly(3L);
@@ -106,7 +107,10 @@ class JsonClientsTest {
         .contains("RESP2 passed", "RESP3 passed");
   }
 
-  /** Debian's redis-py has no RESP3, so {@code config/test-programs} installs a later one. */
+  /**
+   * Uses the redis-py that {@code config/test-programs} installs, because Debian's version lacks
+   * RESP3.
+   */
   @Test
   void redisPyShouldWork() throws IOException {
     String installed = System.getProperty("user.home") + "/.cache/millrace/redis-py-7.4.0/bin";

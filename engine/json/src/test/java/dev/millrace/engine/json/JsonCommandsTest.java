@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The replies of the JSON commands, as RedisJSON documents them. */
+/** Tests the replies of the JSON commands against the RedisJSON documentation. */
 class JsonCommandsTest {
   private final JsonRunner json = new JsonRunner();
 

@@ -8,7 +8,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Where the JSON modules differ. The results of valkey-json are those of the real module. */
+/**
+ * Tests commands that behave differently in RedisJSON and valkey-json. The expected valkey-json
+ * results come from the real module.
+ */
 class JsonDialectsTest {
 
   private static JsonRunner holding(String document) {

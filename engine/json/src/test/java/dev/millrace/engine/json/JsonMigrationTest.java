@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A server takes over the documents of another JSON module. */
+/**
+ * Tests migrating documents from RedisJSON or valkey-json, by replication or by loading their
+ * files.
+ */
 @Tag("server")
 class JsonMigrationTest {
 

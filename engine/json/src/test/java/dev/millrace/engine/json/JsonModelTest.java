@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random commands on small and large documents, against {@link ModelJson}. */
+/**
+ * Runs random commands on small and large documents, and compares the results with {@link
+ * ModelJson}.
+ */
 class JsonModelTest {
   private static final int COMMANDS = 400;
 

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** JSON documents on real servers: replication, restarts, and how clients find the module. */
+/** Tests JSON documents on real servers: replication, restarts, and module discovery by clients. */
 @Tag("server")
 class JsonServerTest {
   @Test

@@ -6,7 +6,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The simulation of the real server, with small and large JSON documents in its workload. */
+/** Runs the deterministic server simulation with a workload of small and large JSON documents. */
 class JsonSimulationTest {
   private static final int DEFAULT_SEEDS = 5;
   private static final PluginWorkload DOCUMENTS =

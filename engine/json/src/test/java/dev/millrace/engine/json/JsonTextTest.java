@@ -82,7 +82,10 @@ class JsonTextTest {
         """);
   }
 
-  /** The bytes follow RFC 8949 and RFC 8746; no sample of RedisJSON's own is available. */
+  /**
+   * The CBOR input is built from RFC 8949 and RFC 8746, because no sample written by RedisJSON is
+   * available.
+   */
   @Test
   void shouldReadTheCborOfRedisJson88() throws IOException {
     String cbor =

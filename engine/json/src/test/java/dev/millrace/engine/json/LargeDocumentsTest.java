@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Large documents take linear work, as the work limit counts it, and a stream in proportion. */
+/**
+ * Tests that commands on large documents take linear work, as counted by the per-command work
+ * limit. Also tests that replication traffic is proportional to the change.
+ */
 class LargeDocumentsTest {
 
   private final JsonRunner json = new JsonRunner();

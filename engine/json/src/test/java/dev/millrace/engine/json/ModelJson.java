@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The oracle of the random tests: a document as a tree of maps, lists, strings, longs and booleans,
- * with the plainest implementation of each command.
+ * The reference model for the random tests. It holds a document as a tree of maps, lists, strings,
+ * longs and booleans, and implements each command in the simplest way.
  */
 final class ModelJson {
   static final Object NULL = new Object();
@@ -84,7 +84,7 @@ final class ModelJson {
         : value;
   }
 
-  /** Generates a random value, sometimes large enough to span several storage pieces. */
+  /** Generates a random value, sometimes large enough to be stored in several memory blocks. */
   private Object value(int depth) {
     int width = depth == 0 && random.nextInt(6) == 0 ? 400 : 5;
     switch (random.nextInt(depth > 2 ? 4 : 8)) {

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the mitigations for known Lua 5.1 bugs. */
 class LuaStateTest {
   /**
-   * Creates 100 unreachable objects that count their finalization, and makes each GC cycle finish
-   * in one step.
+   * Lua code that creates 100 unreachable objects, each of which increments a counter when
+   * finalized. It also makes each GC cycle finish in one step.
    */
   private static final String GARBAGE =
       "_G[1] = 0 collectgarbage('setstepmul', 1000000) collectgarbage()"
@@ -60,7 +60,8 @@ class LuaStateTest {
       }
       assertThat(run(state, GARBAGE)).isEqualTo("100");
       assertThat(collected(state)).isZero();
-      // The identifiers alone grow the Lua heap severalfold, which would normally trigger a GC.
+      // Parsing 20,000 identifiers grows the Lua heap severalfold, which would normally trigger a
+      // GC.
       assertThat(load(state, source.toString())).isTrue();
       assertThat(collected(state)).isZero();
       assertThat(run(state, "return 'the first string afterwards'")).isNotEmpty();

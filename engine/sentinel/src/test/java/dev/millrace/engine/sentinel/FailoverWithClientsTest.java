@@ -39,8 +39,8 @@ import redis.clients.jedis.Response;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Two stock Sentinels and one Millrace Sentinel monitor a Millrace master with a stock and a
- * Millrace replica, under writes from unmodified client libraries.
+ * Tests a failover while unmodified client libraries write. The master is Millrace, with one Redis
+ * replica and one Millrace replica. Two Redis Sentinels and one Millrace Sentinel monitor them.
  */
 @Timeout(240)
 @Tag("server")
@@ -128,7 +128,8 @@ class FailoverWithClientsTest {
     master.restart();
     await()
         .atMost(PATIENCE)
-        // Sentinels kill a server's client connections when they make it a replica.
+        // Ignore connection errors: Sentinel disconnects a server's clients when demoting the
+        // server.
         .ignoreExceptions()
         .untilAsserted(() -> {
           try (RespClient client = RespClient.connect(master.port())) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The smallest real failover: one Sentinel, one master and one replica, each a process. */
+/** Tests a minimal failover with real processes: one Sentinel, one master and one replica. */
 @Timeout(180)
 @Tag("server")
 class LiveFailoverTest {
@@ -38,7 +38,7 @@ class LiveFailoverTest {
         await()
             .atMost(PATIENCE)
             .until(() -> ask(sentinel, "GET-MASTER-ADDR-BY-NAME").contains(", " + replica.port()));
-        // The Sentinel closes a server's connections when it promotes it.
+        // Reconnect, because Sentinel disconnects the clients of a promoted replica.
         try (RespClient client = RespClient.connect(replica.port())) {
           assertThat(client.text("APPEND", "k", "w")).isEqualTo("2");
         }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With {@code tls-replication yes}, Sentinels speak TLS with servers and with each other. */
+/** Tests that with {@code tls-replication yes}, Sentinels use TLS to servers and to each other. */
 @Timeout(120)
 @Tag("server")
 class SentinelTlsTest {

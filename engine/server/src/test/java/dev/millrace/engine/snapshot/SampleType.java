@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * A test type whose content is generated from a count and a seed. Saving writes {@code count} items
- * of every RDB primitive, and loading verifies them.
+ * A value type for tests, whose content is generated from a count and a seed. Saving writes {@code
+ * count} items of every RDB primitive, and loading verifies them.
  */
 final class SampleType implements StoredType, ValueLoader {
   static final int RDB_TYPE = 21;
@@ -43,7 +43,7 @@ final class SampleType implements StoredType, ValueLoader {
     return entry;
   }
 
-  /** Describes the value, for comparison. */
+  /** Returns the value's count and seed as text, so that tests can compare values. */
   static String content(long entry) {
     long at = Entry.inlineAddress(entry);
     return Memory.getLong(at) + " from " + Memory.getLong(at + 8);

@@ -35,9 +35,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Interleaves a sliced snapshot with random writes, expiry, eviction, lazy freeing and a compaction
- * that moves every block. The oracle is the data read by commands at the snapshot point. Checked
- * memory detects use-after-free and leaks.
+ * Tests a snapshot that saves large values incrementally while the dataset changes. The changes are
+ * random writes, expiry, eviction, lazy freeing and a compaction that moves every memory block. The
+ * file must hold the data that commands returned when the snapshot started. Memory checks detect
+ * use-after-free and leaks.
  */
 @Timeout(300)
 @Tag("server")
@@ -46,7 +47,7 @@ class SlicedSnapshotModelTest {
   private static final long COPIED_BYTES_MAX = 1000;
   private static final int ROUNDS = 4;
 
-  /** Limits low enough that main-lane chunks also spill to disk. */
+  /** Options with buffer limits so low that even chunks of ordinary entries spill to disk. */
   private static final Options TIGHT = new Options(true, true, CHUNK, 4L * CHUNK);
 
   @TempDir Path directory;
@@ -180,8 +181,8 @@ class SlicedSnapshotModelTest {
     private final Compaction compaction;
 
     /**
-     * Pass {@code beyondRedis70 = false} for snapshots that Redis 7.0 must load: it has no field
-     * expiry, and uses its own clock.
+     * Pass {@code beyondRedis70 = false} if Redis 7.0 must load the snapshot. That version has no
+     * hash field expiry, and it uses the real clock instead of the test's.
      */
     Run(long seed, boolean beyondRedis70) throws ConfigException {
       assertThat(Memory.CHECKED).isTrue();

@@ -6,7 +6,10 @@ import java.util.SplittableRandom;
 
 /** Generates random writes to a few values of every type, covering every kind of mutation. */
 final class SlicedValueCommands {
-  /** The first letters of the keys: string, list, hash, expiring hash, set, sorted set, stream. */
+  /**
+   * Key prefixes, one letter per type: string, list, hash, hash with expiring fields, set, sorted
+   * set, stream.
+   */
   static final String KINDS = "vlheszx";
 
   static final int KEYS_PER_KIND = 2;
@@ -23,7 +26,9 @@ final class SlicedValueCommands {
     this.expiresFields = expiresFields;
   }
 
-  /** Returns commands that grow every key back to a multi-slice value. */
+  /**
+   * Returns commands that make every value large enough for a snapshot to save it in several steps.
+   */
   List<List<Object>> refill() {
     List<List<Object>> all = new ArrayList<>();
     for (int i = 0; i < KEYS_PER_KIND; i++) {
@@ -86,8 +91,8 @@ final class SlicedValueCommands {
   }
 
   /**
-   * Returns a value that is usually short, but sometimes exceeds a list node and spans several
-   * pages of a string.
+   * Returns a random value, usually short. Some are long enough to exceed a list node or to span
+   * several memory pages of a string.
    */
   private String value() {
     return random.nextInt(10) + "x".repeat(random.nextInt(random.nextInt(12) == 0 ? 12_000 : 30));

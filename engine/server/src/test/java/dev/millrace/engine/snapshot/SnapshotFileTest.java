@@ -126,7 +126,7 @@ class SnapshotFileTest {
     SnapshotChannel channel = start(SnapshotStore.FILES, atMost(64 << 10));
     byte[] value = Bytes.noise(new SplittableRandom(107), 10_000);
     long began = System.nanoTime();
-    // This would take a minute if the rate limit applied.
+    // This loop would take a minute if the rate limit applied.
     for (int i = 0; i < 400; i++) {
       assertThat(put(channel, 0, "key" + i, -1, value)).as("entry %d", i).isTrue();
       while (channel.isCongested()) {
@@ -154,7 +154,8 @@ class SnapshotFileTest {
     Set<List<Boolean>> stages = new LinkedHashSet<>();
     int keys = 60 * CHUNK / value.length;
     for (int i = 0; i < keys; i++) {
-      // Until the store blocks it, the snapshot thread may release a chunk between these reads.
+      // The snapshot thread may free a chunk between these reads, until SlowStore blocks that
+      // thread. Ignore such samples.
       long inFlight = channel.inFlightBytes();
       List<Boolean> stage = List.of(!channel.hasRoom(), channel.isCrowded(), channel.isCongested());
       if (inFlight == channel.inFlightBytes()) {
@@ -349,7 +350,7 @@ class SnapshotFileTest {
     }
   }
 
-  /** Fails at the creation (0), at the tenth write (1), or at the fsync (2). */
+  /** A store that fails at the given step: 0 is file creation, 1 the tenth write, 2 the fsync. */
   private record FailingStore(int step) implements SnapshotStore {
     @Override
     public Target create(Path path) throws IOException {

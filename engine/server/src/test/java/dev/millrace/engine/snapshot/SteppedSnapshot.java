@@ -20,7 +20,9 @@ final class SteppedSnapshot {
   private final SnapshotWalk walk;
   private long ticks;
 
-  /** Starts the snapshot. Values larger than {@code copiedBytesMax} are saved in slices. */
+  /**
+   * Starts the snapshot. Values larger than {@code copiedBytesMax} are saved over several steps.
+   */
   SteppedSnapshot(Keyspace keyspace, Path path, long copiedBytesMax, SnapshotFile.Options options) {
     this.path = path;
     List<SnapshotFile.DatabaseSize> sizes = new ArrayList<>();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @Tag("server")
 class LeftoverFilesTest {
-  /** Above the kernel's limit for process IDs. */
+  /** A process ID that cannot exist, because it exceeds the kernel's limit. */
   private static final long DEAD = 99_999_999;
 
   @TempDir Path directory;

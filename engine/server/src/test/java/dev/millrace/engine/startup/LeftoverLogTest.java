@@ -88,7 +88,7 @@ class LeftoverLogTest {
   @Test
   void shouldPreferAnAofThatIsNewerOrExplicitlyEnabled() throws Exception {
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
-    // The save time inside the RDB counts, not the file's modification time.
+    // Startup uses the save time stored in the RDB, not the file's modification time.
     rdb(LOGGED, FOREIGN, 14);
     LeftoverLog.putAside(Environment.SYSTEM, configured());
     rdb(LOGGED + 1000, FOREIGN, 14);
@@ -107,7 +107,7 @@ class LeftoverLogTest {
     rdb(later, id.toString(), 0);
     LeftoverLog.putAside(Environment.SYSTEM, config);
     assertThat(kept()).contains("appendonlydir");
-    // The RDB's offset is ahead of the AOF, so it was saved while the AOF was off.
+    // An RDB whose offset is ahead of the AOF must have been saved while the AOF was off.
     rdb(later, id.toString(), 1);
     LeftoverLog.putAside(Environment.SYSTEM, config);
     assertThat(kept()).doesNotContain("appendonlydir");

@@ -139,7 +139,7 @@ class RedisLogTest {
             throw new UncheckedIOException(e);
           }
         });
-    // Simulate a crash while the base is being written.
+    // Simulate a crash while the import is writing the base snapshot.
     await().until(() -> find(".*import") != null && contents(importDirectory()).size() > 2);
     assertThat(started).isNotDone();
     copy(directory.resolve("appendonlydir"), crashed.resolve("appendonlydir"));
@@ -154,7 +154,7 @@ class RedisLogTest {
       assertThat(left).as("the log, and the redis-server's").hasSize(2);
     }
 
-    // Simulate a crash between the two renames.
+    // Simulate a crash after the Redis AOF was renamed, but before the imported AOF took its place.
     Path aside = aside("appendonlydir");
     Files.move(
         directory.resolve("appendonlydir"), aside.resolveSibling(aside.getFileName() + ".import"));
@@ -192,7 +192,8 @@ class RedisLogTest {
     if (refusal == null) {
       try (RealRedis redis = RealRedis.startIn(copy, with(arguments, DEBUG));
           InProcessServer server = InProcessServer.start(directory, arguments)) {
-        // Both servers delete an expired key whose DEL was lost shortly after startup.
+        // Truncation may lose the DEL of an expired key. Wait for both servers to expire that key
+        // themselves.
         await().untilAsserted(() -> assertThat(server.digest()).isEqualTo(redis.digest()));
         assertThat(contents(aside("appendonlydir"))).isEqualTo(damaged);
       }

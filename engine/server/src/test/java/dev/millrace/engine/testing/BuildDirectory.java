@@ -2,9 +2,9 @@ package dev.millrace.engine.testing;
 
 import java.nio.file.Path;
 
-/** The build directory of the module under test. Unchecked builds use a different directory. */
+/** The build directory of the module under test. Builds without checks use a separate directory. */
 public final class BuildDirectory {
-  /** Relative to the module. */
+  /** The build directory, relative to the module's root. */
   public static final Path PATH = Path.of(System.getProperty("millrace.build.directory", "target"));
 
   private BuildDirectory() {}

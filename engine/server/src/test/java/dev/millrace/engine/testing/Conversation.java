@@ -13,9 +13,10 @@ import java.util.Locale;
  * push messages of every client must be byte-identical on both servers, except for timestamps and
  * addresses in MONITOR lines.
  *
- * <p>A PING after each command acts as a fence for a client's messages. Inside MULTI the PING would
- * be queued, so the comparison waits until the transaction ends. A blocked client ({@link #begin})
- * is polled with CLIENT LIST instead, and compared once it is unblocked.
+ * <p>After each command, every client sends a PING, whose reply marks the end of that client's
+ * pending messages. Inside MULTI the PING would be queued, so the comparison waits until the
+ * transaction ends. A blocked client ({@link #begin}) is polled with CLIENT LIST instead, and
+ * compared once it is unblocked.
  *
  * <p>Owned by: the test's thread.
  */
@@ -74,7 +75,7 @@ public final class Conversation implements AutoCloseable {
   }
 
   private static void awaitClients(Peer peer, long before) {
-    // The list also includes the connection that runs CLIENT LIST.
+    // CLIENT LIST also lists the connection that runs it, hence <= rather than <.
     for (int i = 0; i < 10_000; i++) {
       if (peer.client().text("CLIENT", "LIST").split("\n").length <= before) {
         return;
@@ -88,7 +89,7 @@ public final class Conversation implements AutoCloseable {
     return ours;
   }
 
-  /** The stock server. */
+  /** The redis-server that Millrace is compared with. */
   public RealRedis real() {
     return real;
   }
@@ -98,17 +99,17 @@ public final class Conversation implements AutoCloseable {
     return talkers.get(client).ourId;
   }
 
-  /** The client's CLIENT ID on the stock server. */
+  /** The client's CLIENT ID on redis-server. */
   public String realId(int client) {
     return talkers.get(client).realId;
   }
 
-  /** A client's connection to our server. */
+  /** A client's connection to Millrace. */
   public RespClient ours(int client) {
     return talkers.get(client).ours;
   }
 
-  /** A client's connection to the stock server. */
+  /** A client's connection to redis-server. */
   public RespClient real(int client) {
     return talkers.get(client).real;
   }
@@ -211,7 +212,7 @@ public final class Conversation implements AutoCloseable {
       talker.inMulti = false;
     }
     String shown = client + " " + Arrays.toString(command);
-    // Compare the sender first, because a mismatch originates there.
+    // Start with the client that sent the command, because any mismatch originates there.
     for (int next = 0; next < talkers.size(); next++) {
       int i = (client + next) % talkers.size();
       Talker each = talkers.get(i);
@@ -234,8 +235,8 @@ public final class Conversation implements AutoCloseable {
   }
 
   /**
-   * Reads the reply that shows that the command has run. Inside MULTI, reads past preceding push
-   * messages.
+   * Waits for the command to run by reading its reply. Inside MULTI, also reads any push messages
+   * that precede the reply.
    */
   private static String answer(RespClient client, boolean inMulti) {
     StringBuilder all = new StringBuilder();
@@ -259,7 +260,7 @@ public final class Conversation implements AutoCloseable {
     StringBuilder before = new StringBuilder();
     while (true) {
       String next = client.readWire();
-      // An unauthenticated client gets NOAUTH instead.
+      // An unauthenticated client gets NOAUTH instead of the PING reply.
       boolean isAnswer = next.contains(fence) && !next.startsWith("+1");
       if (isAnswer || next.startsWith("-NOAUTH")) {
         return before.toString();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Millrace server inside the test's JVM. It starts much faster than a separate process, and
- * checked memory reports its leaks at shutdown.
+ * off-heap memory leaks are reported at shutdown.
  *
  * <p>Use {@link LiveServer} to kill or pause a server, or to inspect its output or OS process.
  *
@@ -115,7 +115,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
     }
   }
 
-  /** Creates a server configured as by {@link #start}, without starting it. */
+  /** Creates a server with the configuration that {@link #start} uses, but does not start it. */
   public static Server prepare(Path directory, int port, Runnable onFatal, String... arguments)
       throws IOException {
     return prepare(directory, port, ServerParts.found(), onFatal, () -> {}, arguments);
@@ -144,7 +144,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
     return new Server(config, parts, onFatal, exit);
   }
 
-  /** The port on 127.0.0.1; the same after each start. */
+  /** The server's port on 127.0.0.1, which is stable across restarts. */
   @Override
   public int port() {
     return port;
@@ -160,13 +160,13 @@ public final class InProcessServer implements Peer, AutoCloseable {
     return directory.resolve("appendonlydir");
   }
 
-  /** A shared connection, opened lazily after each start. */
+  /** Returns a shared connection, which is opened on first use after each server start. */
   @Override
   public RespClient client() {
     return clients.isEmpty() ? connect() : clients.getFirst();
   }
 
-  /** A new connection, closed with the server. */
+  /** Opens a new connection, which is closed when the server stops. */
   public RespClient connect() {
     RespClient client = RespClient.connect(port);
     clients.add(client);

@@ -30,12 +30,12 @@ final class KeptClasses {
   private static final Path TEST_CLASSES = BuildDirectory.PATH.resolve("test-classes");
   private static final String JAR = ".*\\d(-SNAPSHOT)?[.]jar";
 
-  /** A module without this package contributes no server classes. */
+  /** The directory of the server's root package. A module without it contains no server classes. */
   private static final Path SERVER_CLASSES = CLASSES.resolve(Path.of("dev", "millrace", "engine"));
 
   /**
-   * Matches the Maven repository paths of test-only jars, which are excluded because a server scans
-   * every jar.
+   * Matches the Maven repository paths of test-only jars. They are left off the server's class
+   * path, because a server scans every jar on it.
    */
   private static final Pattern TEST_ONLY_JARS =
       Pattern.compile(
@@ -57,7 +57,8 @@ final class KeptClasses {
     try {
       Optional<Path> jar = jarOfThisModule();
       boolean packaged = jar.isPresent() || !Files.isDirectory(SERVER_CLASSES);
-      // Classes under test that are not from a module of this build have no jar.
+      // Use the AOT cache only if the classes under test come from this build. Otherwise they have
+      // no jar.
       if (packaged && path.contains(CLASSES.toString())) {
         return aotOptions(ofJars(path, jar), program, main);
       }
@@ -127,7 +128,10 @@ final class KeptClasses {
       return stem.resolveSibling(stem.getFileName() + ending);
     }
 
-    /** Whether the jars are unchanged. The JVM silently ignores a stale cache. */
+    /**
+     * Whether the jars are unchanged since the cache was built. The JVM silently ignores a stale
+     * cache.
+     */
     boolean isCurrent() throws IOException {
       return Files.exists(file(".jars"))
           && Files.readAllLines(file(".jars")).equals(described(jars()));
@@ -164,7 +168,8 @@ final class KeptClasses {
       Path fresh = file(".new");
       List<String> command = new ArrayList<>(program);
       command.add("-XX:AOTCacheOutput=" + fresh);
-      // As in ./millrace: cached profiles would keep the JIT compiler busy at startup.
+      // Record no method profiles, as in ./millrace. They would keep the JIT compiler busy at
+      // startup.
       command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTRecordTraining"));
       command.addAll(List.of("-cp", String.join(File.pathSeparator, jars), main));
       command.addAll(List.of("--port", Integer.toString(port), "--dir", directory.toString()));

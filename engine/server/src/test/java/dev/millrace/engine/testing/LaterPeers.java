@@ -4,9 +4,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Newer Redis and Valkey servers that the long test tier compares against. {@code
- * config/test-programs long} installs them from conda-forge, unless an environment variable names
- * their {@code bin} directory.
+ * Newer Redis and Valkey servers that tests tagged "long" compare against. {@code
+ * config/test-programs long} installs them from conda-forge. An environment variable can name
+ * another {@code bin} directory instead.
  */
 public enum LaterPeers {
   REDIS_8("REDIS8", "redis", "8.8.0"),
@@ -32,12 +32,12 @@ public enum LaterPeers {
     return RealRedis.launch(server(), directory, arguments);
   }
 
-  /** {@code redis-server} or {@code valkey-server}. */
+  /** The path of {@code redis-server} or {@code valkey-server}. */
   public Path server() {
     return program("server");
   }
 
-  /** {@code redis-cli} or {@code valkey-cli}. */
+  /** The path of {@code redis-cli} or {@code valkey-cli}. */
   public Path cli() {
     return program("cli");
   }

@@ -60,7 +60,8 @@ public final class LiveServer extends ProcessPeer {
   }
 
   /**
-   * Starts a lean server in a new directory with production JIT settings, for performance tests.
+   * Starts a server as {@link #startLean} does, but with production JIT settings, for performance
+   * tests.
    */
   public static LiveServer startFast(String... arguments) {
     List<String> flags =
@@ -82,7 +83,10 @@ public final class LiveServer extends ProcessPeer {
     return launched(new LiveServer(null, flags, List.of(arguments)));
   }
 
-  /** Starts a server in a new directory that resolves host names only from the given hosts file. */
+  /**
+   * Starts a server in a new directory. The server resolves host names only from the given hosts
+   * file.
+   */
   public static LiveServer startWithHosts(Path hosts, String... arguments) {
     List<String> flags = new ArrayList<>(testFlags());
     flags.add("-Djdk.net.hosts.file=" + hosts);
@@ -179,7 +183,7 @@ public final class LiveServer extends ProcessPeer {
   private static List<String> testFlags() {
     List<String> flags = new ArrayList<>(ManagementFactory.getRuntimeMXBean().getInputArguments());
     flags.removeIf(flag -> flag.startsWith("-javaagent") || flag.startsWith("-agentlib"));
-    // Most test servers exit before JIT compilation pays off.
+    // Delay JIT compilation, because most test servers exit before it pays off.
     flags.add("-XX:CompileThresholdScaling=5");
     return flags;
   }

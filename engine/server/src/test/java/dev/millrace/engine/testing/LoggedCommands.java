@@ -12,7 +12,7 @@ public final class LoggedCommands {
   private LoggedCommands() {}
 
   /**
-   * Waits until Millrace's AOF contains {@code marker}, and returns its lines without the bulk
+   * Waits until Millrace's AOF contains {@code marker}. Returns the AOF's lines, without the bulk
    * length prefixes.
    */
   public static List<String> ours(Path directory, String marker) throws IOException {

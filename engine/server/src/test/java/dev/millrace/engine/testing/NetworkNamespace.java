@@ -26,12 +26,13 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Runs the methods of a test class in a second JVM, inside a network namespace with only loopback,
- * so that they cannot reach other hosts. That JVM and all its child processes exit after the
- * class's last test. It runs as root in its own mount namespace, inherits no {@code AWS_*} or proxy
- * variables, and uses a scratch directory as {@code HOME}.
+ * A JUnit extension that keeps tests from reaching other hosts. It runs the methods of a test class
+ * in a second JVM, inside a network namespace that has only loopback. The second JVM and all its
+ * child processes exit after the class's last test. That JVM runs as root in its own mount
+ * namespace, inherits no {@code AWS_*} or proxy variables, and uses a scratch directory as {@code
+ * HOME}.
  *
- * <p>The methods cannot have parameters. Constructors run in both JVMs, so start resources in
+ * <p>Test methods cannot have parameters. Constructors run in both JVMs, so start resources in
  * {@code @BeforeEach}.
  */
 public final class NetworkNamespace implements InvocationInterceptor {
@@ -70,7 +71,10 @@ public final class NetworkNamespace implements InvocationInterceptor {
         .run(context.getRequiredTestMethod().getName() + " " + call.getExecutable().getName());
   }
 
-  /** Runs a main class in new namespaces, with {@code home} as its {@code HOME}. */
+  /**
+   * Prepares a process that runs a main class in new Linux namespaces, with {@code home} as its
+   * {@code HOME}.
+   */
   public static ProcessBuilder program(Path home, Class<?> main, String... arguments)
       throws IOException {
     List<String> command = new ArrayList<>(List.of("unshare"));
@@ -88,7 +92,7 @@ public final class NetworkNamespace implements InvocationInterceptor {
     environment.put("HOME", home.toString());
     environment.put("LC_ALL", "C.UTF-8");
     environment.put(MARKER, "yes");
-    // The programs that config/test-programs has installed.
+    // Make the programs installed by config/test-programs available in the new HOME.
     Files.createSymbolicLink(
         Files.createDirectory(home.resolve(".cache")).resolve("millrace"),
         Path.of(System.getenv("HOME"), ".cache/millrace"));
@@ -100,7 +104,7 @@ public final class NetworkNamespace implements InvocationInterceptor {
     return System.getenv(MARKER) != null;
   }
 
-  /** A new scratch directory. */
+  /** Creates a scratch directory. */
   public static Path newDirectory() throws IOException {
     return Files.createTempDirectory(Path.of(System.getenv("HOME")), "test");
   }
@@ -113,15 +117,16 @@ public final class NetworkNamespace implements InvocationInterceptor {
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .filter(flag -> !flag.startsWith("-javaagent") && !flag.startsWith("-agentlib"))
         .forEach(command::add);
-    // Surefire sets this property after the JVM has started.
+    // Pass this property explicitly: Surefire sets it at run time, so it is not among the JVM
+    // flags.
     command.add("-Dmillrace.build.directory=" + BuildDirectory.PATH);
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     return command;
   }
 
   /**
-   * Reads lines "TEST METHOD", and replies to each with a line that is empty or describes the
-   * failure.
+   * The JVM inside the namespace. It reads requests of the form "TEST METHOD", one per line, and
+   * runs the method. The reply is an empty line on success, or a line describing the failure.
    */
   static final class Inside implements AutoCloseable {
     private final Path home = ServerProcess.newDirectory("namespace");
@@ -142,7 +147,7 @@ public final class NetworkNamespace implements InvocationInterceptor {
       process.outputWriter(UTF_8).append(request).append('\n').flush();
       String failure;
       try {
-        // Unlike a read, this wait ends at the test's timeout.
+        // Read on another thread, because the test's timeout cannot interrupt a blocking read.
         failure =
             CompletableFuture.supplyAsync(
                     () ->
@@ -169,7 +174,7 @@ public final class NetworkNamespace implements InvocationInterceptor {
       ServerProcess.delete(home);
     }
 
-    @SuppressWarnings("SystemOut") // Standard output carries the replies.
+    @SuppressWarnings("SystemOut") // Replies to the parent JVM go to stdout.
     static void main(String[] arguments) throws Exception {
       PrintStream replies = System.out;
       System.setOut(System.err);

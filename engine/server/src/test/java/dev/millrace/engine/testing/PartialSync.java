@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A PSYNC over a raw socket. The test reads any amount of the stream and then disconnects at
- * exactly that byte, like a broken link.
+ * A client that sends PSYNC over a raw socket. A test can read the replication stream up to any
+ * byte and then disconnect, to simulate a broken link.
  *
  * <p>Owned by: the test's thread.
  */
@@ -54,7 +54,7 @@ public final class PartialSync implements AutoCloseable {
     return answer;
   }
 
-  /** The next bytes of the stream. */
+  /** Reads the next bytes of the replication stream. */
   public byte[] read(int bytes) throws IOException {
     byte[] read = in.readNBytes(bytes);
     if (read.length < bytes) {

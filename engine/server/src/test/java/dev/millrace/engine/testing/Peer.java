@@ -8,7 +8,7 @@ public interface Peer {
   /** The TCP port on 127.0.0.1. */
   int port();
 
-  /** A connection shared by the test. */
+  /** Returns a connection that is reused throughout the test. */
   RespClient client();
 
   /** The server's output; empty for an in-process server. */
@@ -50,7 +50,7 @@ public interface Peer {
     return Long.parseLong(infoField(section, field));
   }
 
-  /** The replication offset of the server's own stream. */
+  /** The server's {@code master_repl_offset}. */
   default long offset() {
     return infoNumber("replication", "master_repl_offset");
   }

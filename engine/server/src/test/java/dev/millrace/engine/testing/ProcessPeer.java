@@ -34,7 +34,7 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
     this.directory = directory == null ? ServerProcess.newDirectory(name + "-") : directory;
   }
 
-  /** The port on 127.0.0.1; the same after each start. */
+  /** The server's port on 127.0.0.1, which is stable across restarts. */
   @Override
   public int port() {
     return port;
@@ -54,13 +54,13 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
     return server != null && server.process().isAlive();
   }
 
-  /** A shared connection, opened lazily after each start. */
+  /** Returns a shared connection, which is opened on first use after each server start. */
   @Override
   public RespClient client() {
     return clients.isEmpty() ? connect() : clients.getFirst();
   }
 
-  /** A new connection, closed with the server. */
+  /** Opens a new connection, which is closed when the server stops. */
   public RespClient connect() {
     RespClient client = RespClient.connect(port);
     clients.add(client);

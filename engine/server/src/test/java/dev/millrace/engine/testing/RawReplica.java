@@ -76,12 +76,15 @@ public final class RawReplica implements AutoCloseable {
     return rdb.clone();
   }
 
-  /** The replication offset of the first stream byte; -1 after SYNC, which does not report it. */
+  /**
+   * The offset at which the received replication stream starts. Returns -1 after SYNC, which
+   * reports no offset.
+   */
   public long startOffset() {
     return startOffset;
   }
 
-  /** The stream so far. */
+  /** The replication stream received so far. */
   public synchronized byte[] stream() {
     return stream.toByteArray();
   }
@@ -119,7 +122,7 @@ public final class RawReplica implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // Closed by the test or the server. The test checks the bytes received so far.
+      // The test or the server closed the connection. The test checks the bytes received so far.
     }
   }
 

@@ -39,8 +39,8 @@ final class Rehearsal {
   private Rehearsal() {}
 
   /**
-   * Runs commands on the server at this port, then makes it the master and the replica of a stock
-   * Redis in turn.
+   * Runs commands on the server at this port. Then makes the server replicate to a stock Redis, and
+   * finally from it.
    */
   static void of(int port) {
     try (RespClient client = RespClient.connect(port);

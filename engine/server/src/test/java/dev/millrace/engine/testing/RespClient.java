@@ -191,7 +191,7 @@ public final class RespClient implements AutoCloseable {
     }
   }
 
-  /** True when the server has closed the connection (waits for the next byte or the end). */
+  /** Returns whether the server has closed the connection. Blocks until a byte or EOF arrives. */
   public boolean isAtEnd() {
     try {
       in.mark(1);
@@ -216,7 +216,7 @@ public final class RespClient implements AutoCloseable {
     }
   }
 
-  /** A reply as readable text, the form {@link #text} returns. */
+  /** Formats a reply as readable text, as {@link #text} does. */
   public static String render(@Nullable Object reply) {
     return switch (reply) {
       case null -> "(nil)";

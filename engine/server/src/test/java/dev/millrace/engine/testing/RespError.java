@@ -6,7 +6,7 @@ package dev.millrace.engine.testing;
  * @param text the error line without the leading dash, for example {@code ERR syntax error}
  */
 public record RespError(String text) {
-  /** The first word: {@code ERR}, {@code WRONGTYPE}, {@code LOADING}. */
+  /** Returns the error's first word, such as {@code ERR}, {@code WRONGTYPE} or {@code LOADING}. */
   public String code() {
     int space = text.indexOf(' ');
     return space < 0 ? text : text.substring(0, space);

@@ -18,8 +18,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * A fake master driven by test scripts. Each connection is served by the next script, which ends
- * when the replica disconnects. Position probes, and connections for which no script is left, are
- * closed.
+ * when the replica disconnects. A connection is closed if no script is left, or if it only queries
+ * the offset ({@code REPLCONF position}).
  *
  * <p>Threads: one acceptor and one per connection. The test's thread adds scripts and reads the
  * received commands.
@@ -73,7 +73,10 @@ public final class ScriptedMaster implements AutoCloseable {
       }
     }
 
-    /** Peeks at whether the first command is {@code REPLCONF position}. */
+    /**
+     * Returns whether the first command is {@code REPLCONF position}, without consuming the
+     * command.
+     */
     private boolean isProbe() throws IOException {
       in.mark(4096);
       Link ahead = new Link(socket, in, new ArrayList<>());
@@ -153,7 +156,7 @@ public final class ScriptedMaster implements AutoCloseable {
     thread = Thread.ofPlatform().daemon().name("scripted-master").start(this::serve);
   }
 
-  /** Listens; each of the scripts serves one connection. */
+  /** Starts a master. Each script serves one connection. */
   public static ScriptedMaster start(Script... scripts) {
     try {
       ScriptedMaster master = new ScriptedMaster();
@@ -216,7 +219,8 @@ public final class ScriptedMaster implements AutoCloseable {
         return;
       }
       script.serve(link);
-      // Closing with unread input would send a reset, and discard what the replica has not read.
+      // Drain the input first. Otherwise closing sends a TCP reset, and the replica loses any
+      // unread data.
       socket.shutdownOutput();
       long _ = socket.getInputStream().transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {

@@ -34,8 +34,8 @@ public final class Signals {
   }
 
   /**
-   * Returns a command prefix that restores the default SIGINT handling. Tests run in the background
-   * ignore SIGINT, and child processes inherit that.
+   * Returns a command prefix that restores default SIGINT handling. A test JVM started as a
+   * background job ignores SIGINT, and so would its child processes.
    */
   static List<String> heedingInterrupts() {
     boolean ignored = (Long.parseUnsignedLong(status("SigIgn:"), 16) & 1L << (SIGINT - 1)) != 0;

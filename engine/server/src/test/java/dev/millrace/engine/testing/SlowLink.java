@@ -44,7 +44,7 @@ public final class SlowLink implements AutoCloseable {
     listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }
 
-  /** Opens a link to the server at this port. */
+  /** Starts a proxy to the server at this port. */
   public static SlowLink to(int port, long bytesPerSecond) {
     try {
       SlowLink link = new SlowLink(port, bytesPerSecond);
@@ -55,7 +55,7 @@ public final class SlowLink implements AutoCloseable {
     }
   }
 
-  /** The port to connect to instead of the server's. */
+  /** The proxy's listening port. */
   public int port() {
     return listener.getLocalPort();
   }
@@ -81,8 +81,8 @@ public final class SlowLink implements AutoCloseable {
   }
 
   /**
-   * Closes all connections after {@code bytes} more from the server, and refuses new connections
-   * until {@link #mend}.
+   * Closes all connections once this many more bytes have been forwarded from the server. Then
+   * refuses new connections until {@link #mend}.
    */
   public void failAfter(long bytes) {
     endsAt = carried.get() + bytes;

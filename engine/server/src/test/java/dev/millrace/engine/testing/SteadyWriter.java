@@ -70,7 +70,7 @@ public final class SteadyWriter implements AutoCloseable {
     latencies[measured++] = nanos;
   }
 
-  /** The latencies since the last call, sorted; begins a new window. */
+  /** Returns the sorted latencies recorded since the previous call, and clears them. */
   public synchronized long[] window() {
     long[] sorted = Arrays.copyOf(latencies, measured);
     Arrays.sort(sorted);
@@ -79,8 +79,8 @@ public final class SteadyWriter implements AutoCloseable {
   }
 
   /**
-   * Measures the p99 latency of consecutive windows, until there are at least {@code windowsMin}
-   * and {@code enough} returns true.
+   * Returns the p99 latency of each consecutive time window. Stops once at least {@code windowsMin}
+   * windows are measured and {@code enough} returns true.
    */
   public List<Long> percentiles(long windowMillis, int windowsMin, BooleanSupplier enough)
       throws InterruptedException {
@@ -109,8 +109,8 @@ public final class SteadyWriter implements AutoCloseable {
   }
 
   /**
-   * Same as {@link #close}, for stopping the writer inside a try-with-resources block to check its
-   * writes.
+   * Same as {@link #close}. Use this method to stop the writer early, inside a try-with-resources
+   * block.
    */
   public void end() {
     ending = true;

@@ -24,7 +24,7 @@ public final class StreamLoad {
     random = new SplittableRandom(seed);
   }
 
-  /** A command that Redis 7.0 and Valkey know. */
+  /** Returns a random command that Redis 7.0 and Valkey support. */
   public Object[] common() {
     String key = any(KEYS);
     String group = key + " " + any(GROUPS);
@@ -49,10 +49,7 @@ public final class StreamLoad {
         });
   }
 
-  /**
-   * A command from any Redis version, excluding those that release entries or claim them by idle
-   * time.
-   */
+  /** Returns a random command that may need Redis 8.8. Excludes XNACK and XREADGROUP CLAIM. */
   public Object[] later() {
     String key = any(KEYS);
     String references = any(" KEEPREF", " DELREF", " ACKED");
@@ -67,8 +64,9 @@ public final class StreamLoad {
   }
 
   /**
-   * Whether Redis 8.8.0 propagates this command exactly. Its own replicas diverge after an
-   * approximate MINID trim with DELREF or ACKED, and after an XDELEX that only removes references.
+   * Whether Redis 8.8.0 replicates this command correctly. Redis replicas diverge in two cases: an
+   * approximate MINID trim with DELREF or ACKED, and an XDELEX that only removes consumer group
+   * references.
    */
   public static boolean isPropagatedExactlyByRedis(Object[] command) {
     List<Object> words = List.of(command);
@@ -78,7 +76,10 @@ public final class StreamLoad {
         : !(approximateId && words.contains("ACKED"));
   }
 
-  /** A command that releases entries, or claims idle ones. */
+  /**
+   * Returns a random command that releases pending entries (XNACK) or claims idle ones (XREADGROUP
+   * CLAIM).
+   */
   public Object[] releasing() {
     String key = any(KEYS);
     return words(
@@ -113,7 +114,8 @@ public final class StreamLoad {
           for (Object each : pending) {
             List<?> parts = (List<?>) each;
             Object id = parts.get(0);
-            // The release of a deleted entry is not propagated to stock replicas.
+            // For a deleted entry compare only the ID, because its XNACK is not propagated to stock
+            // replicas.
             boolean deleted = List.of().equals(client.call("XRANGE", key, id, id));
             contents.add(
                 key

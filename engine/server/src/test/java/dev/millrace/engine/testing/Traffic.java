@@ -15,8 +15,8 @@ public final class Traffic {
   private Traffic() {}
 
   /**
-   * Sets keys {@code prefix:0}… one after the other, starting over after {@code keys} of them,
-   * until this many bytes of values are written; every reply is checked.
+   * Writes {@code totalBytes} of values, cycling through {@code keys} keys named {@code prefix:0},
+   * {@code prefix:1} and so on. Checks every reply.
    *
    * @return how many writes were acknowledged
    */

@@ -7,7 +7,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLException;
 
-/** A client's and a server's engine, connected through direct buffers. */
+/** A client SSLEngine and a server SSLEngine, connected through direct buffers. */
 final class Conversation implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
 
@@ -58,7 +58,7 @@ final class Conversation implements AutoCloseable {
     boolean busy = true;
     while (busy) {
       busy = client.step(server);
-      // Two steps, because BoringSSL throws only after it has produced the alert.
+      // Step the server twice, because BoringSSL first produces a TLS alert and only then throws.
       busy |= server.step(client);
       busy |= server.step(client);
     }

@@ -22,7 +22,7 @@ class FileVersionsTest {
     FileVersions before = FileVersions.of(config.tls, directory);
     assertThat(FileVersions.of(config.tls, directory)).isEqualTo(before);
 
-    // Repeated, because the file system's clock may not have advanced yet.
+    // Retry, because the file system's clock may not have advanced yet.
     await()
         .until(() -> {
           Files.setLastModifiedTime(Files.writeString(file, "new"), written);

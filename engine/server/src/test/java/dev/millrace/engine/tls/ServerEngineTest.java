@@ -116,7 +116,7 @@ class ServerEngineTest {
   }
 
   private static SSLEngine engineOf(SSLContext clients) {
-    // Java's client resumes sessions only with a peer that has a name.
+    // Pass a host name, because the JDK client resumes no sessions without one.
     return clients.createSSLEngine("server", 6380);
   }
 
@@ -189,7 +189,8 @@ class ServerEngineTest {
 
   private void trust(X509Bundle... authorities) throws Exception {
     for (X509Bundle authority : authorities) {
-      // The bundle of an intermediate would also contain its root.
+      // Encode only this certificate. The PEM bundle of an intermediate CA would also contain the
+      // root CA.
       String encoded =
           Base64.getMimeEncoder().encodeToString(authority.getCertificate().getEncoded());
       Files.writeString(
@@ -302,7 +303,10 @@ class ServerEngineTest {
     return engine;
   }
 
-  /** In a resumed handshake the server presents no certificate. */
+  /**
+   * Connects and returns whether the session was resumed, in which case the server presents no
+   * certificate.
+   */
   private static boolean resumes(Tls tls, CountingClient client) throws SSLException {
     int before = client.certificatesChecked;
     ping(tls, engineOf(client.context));
@@ -394,7 +398,7 @@ class ServerEngineTest {
   }
 
   private static boolean boringSslServesAStorm(Tls tls) {
-    // Only BoringSSL's engines hold native memory.
+    // release() returns true only for BoringSSL engines, because only they hold native memory.
     return ReferenceCountUtil.release(tls.stormEngine());
   }
 

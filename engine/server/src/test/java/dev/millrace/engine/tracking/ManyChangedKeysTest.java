@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("server")
 class ManyChangedKeysTest {
-  /** Two keys of this size exceed the limit for copies on the heap. */
+  /** The key length. Two such keys exceed the heap limit for buffered key names. */
   private static final int KEY_BYTES = (int) (Runtime.getRuntime().maxMemory() / 32) + 1;
 
   private static final String ALL_KEYS = RespClient.render(Arrays.asList("invalidate", null));

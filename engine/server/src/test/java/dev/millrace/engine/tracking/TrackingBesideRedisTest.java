@@ -23,7 +23,7 @@ class TrackingBesideRedisTest {
   @TempDir Path directory;
   private Conversation conversation;
 
-  /** Clients 1 and 2 speak RESP3. */
+  /** Starts both servers, and switches clients 1 and 2 to RESP3. */
   @BeforeEach
   void start() {
     conversation = new Conversation(directory, 5);
@@ -38,7 +38,10 @@ class TrackingBesideRedisTest {
     conversation.close();
   }
 
-  /** Sends a command to both servers, replacing "ID" with the ID of client {@code of} on each. */
+  /**
+   * Sends a command to both servers. The argument "ID" is replaced by the CLIENT ID of the client
+   * at index {@code of}.
+   */
   private void withId(int client, int of, String... words) {
     for (int side = 0; side < 2; side++) {
       RespClient speaks = side == 0 ? conversation.ours(client) : conversation.real(client);

@@ -110,7 +110,7 @@ class PageTest {
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     try {
-      // Long enough to fill the charts.
+      // Run the load long enough to fill the charts.
       Thread.sleep(Duration.ofSeconds(20));
       for (String colours : List.of("light", "dark")) {
         Path picture = pictures().resolve("page-" + colours + ".png");
@@ -127,8 +127,8 @@ class PageTest {
   }
 
   /**
-   * Creates an absent replica: announces this address, sends PSYNC at the current offset, and
-   * disconnects.
+   * Makes the master list a disconnected replica at this IP address, by sending PSYNC and then
+   * disconnecting.
    */
   private static void leaveAs(ProcessPeer master, String ip) {
     try (RespClient replica = RespClient.connect(master.port())) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The HTTP port of a server process. */
+/** Tests the HTTP endpoints of a real server process. */
 @Timeout(60)
 @Tag("server")
 class WebPartTest {
@@ -121,7 +121,8 @@ class WebPartTest {
     Path times = server.directory().resolve("appendonlydir/ledger/times");
     int markBytes = 24;
     await().until(() -> times.toFile().length() >= 2L * markBytes);
-    // As during a burst of writes: only its start is marked.
+    // Keep only the first timestamp record. This mimics an ongoing burst of writes, whose end is
+    // not recorded yet.
     Files.write(times, Arrays.copyOf(Files.readAllBytes(times), markBytes));
     long second = System.currentTimeMillis() / 1000;
 

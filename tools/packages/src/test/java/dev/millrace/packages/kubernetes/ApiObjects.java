@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The API server's objects, as watches have last reported them. Thread-safe. */
+/** A local cache of Kubernetes API objects, kept up to date by watches. Thread-safe. */
 final class ApiObjects {
   private final Map<Class<?>, Store<? extends HasMetadata>> stores = new HashMap<>();
 
@@ -46,7 +46,7 @@ final class ApiObjects {
     return requireNonNull(stores.get(kind)).list().stream().map(kind::cast).toList();
   }
 
-  /** The object of that name in the namespace of {@code user}. */
+  /** Finds the named object in the same Kubernetes namespace as {@code user}. */
   <T> Optional<T> find(Class<T> kind, HasMetadata user, String name) {
     String key = user.getMetadata().getNamespace() + "/" + name;
     return Optional.ofNullable(requireNonNull(stores.get(kind)).getByKey(key)).map(kind::cast);

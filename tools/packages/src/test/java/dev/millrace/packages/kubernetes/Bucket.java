@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The bucket {@code backups} in a SeaweedFS that pods can reach. */
+/** An S3 bucket named {@code backups}, served by a SeaweedFS instance that pods can reach. */
 final class Bucket {
   static final String ENDPOINT = "http://" + Addresses.NODE + ":8333";
 
@@ -22,7 +22,7 @@ final class Bucket {
     }
     Supervisor supervisor = cluster.supervisor();
     Path directory = NetworkNamespace.newDirectory();
-    // The store gets a network of its own with only loopback, and is reached through its Unix
+    // Run SeaweedFS in its own loopback-only network namespace. Clients reach it through its Unix
     // socket.
     supervisor.keepRunning(
         "seaweedfs",

@@ -25,9 +25,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Scenarios that a Helm release must survive in both modes: no acknowledged write is lost, every
- * pod becomes ready without intervention, and no container exits unexpectedly. The scenarios of a
- * class share one installation, with a password and TLS, and one writer that connects through its
+ * Failure and upgrade scenarios for both modes of the Helm chart, {@code single} and {@code
+ * voters}. Each scenario checks that no acknowledged write is lost, every pod becomes ready without
+ * intervention, and no container exits unexpectedly. The tests of a subclass share one
+ * installation, with a password and TLS. They also share one writer, which connects through the
  * Service.
  */
 @Tag("server")
@@ -81,7 +82,10 @@ abstract class ChartScenarios {
         new RecordingWriter(cluster.supervisor(), () -> issuer.connect(service, 6379)));
   }
 
-  /** Runs a scenario on the release, which is installed first if necessary. */
+  /**
+   * Runs a scenario and checks that the Helm release survives it. Installs the release first if
+   * necessary.
+   */
   final void survives(Supervisor.Task scenario) throws Exception {
     if (!release.isInstalled()) {
       release.apply();
@@ -115,14 +119,15 @@ abstract class ChartScenarios {
     }
     useImageOf(EarlierRelease.FIRST_WITH_CHART);
     useBackup("s3://backups/upgraded");
-    // The old chart ignores this value, and volume claim templates cannot be changed by the
-    // upgrade.
+    // The old chart ignores global.storageClass. The upgrade must not apply it either, because
+    // volume claim templates are immutable.
     release.set("global.storageClass", "other").apply(EarlierRelease.FIRST_WITH_CHART.chart());
     survives(() -> {
       awaitBackup();
       assertThatThrownBy(() -> release.tryUpgrade("nameOverride=other"))
           .hasMessageContaining("would start on empty volumes");
-      // The old chart's proxies keep waiting for clients until they are killed.
+      // Expect the old chart's proxies to be killed, because they wait for their clients beyond the
+      // grace period.
       List<String> expected =
           release.pods("proxy").stream()
               .map(pod -> pod.getMetadata().getName() + "/haproxy outlived its grace period")
@@ -194,7 +199,7 @@ abstract class ChartScenarios {
       throws IOException {
     try (SSLSocket socket = issuer.connect(host, port.getContainerPort())) {
       boolean isServed = socket.getSession().getPeerCertificates()[0].equals(certificate);
-      // A resumed session would show its original certificate.
+      // Prevent session resumption, because a resumed session would report the old certificate.
       socket.getSession().invalidate();
       return isServed;
     }
@@ -230,15 +235,16 @@ abstract class ChartScenarios {
   }
 
   /**
-   * Runs additional mode-specific scenarios while a backup is active, when an empty volume could be
-   * restored from it.
+   * Runs mode-specific scenarios while a backup is active. In that state, a pod with an empty
+   * volume might restore from the backup.
    */
   abstract void whileBackedUp() throws Exception;
 
   /** Waits until the bucket has every write that has been acknowledged so far. */
   private void awaitBackup() throws Exception {
     Pod backup = release.pods("backup").getFirst();
-    // Until there is a backup, the lag counts from the start of the process.
+    // Wait for the backup to become active. Until then, the lag metric only counts the time since
+    // process start.
     cluster
         .supervisor()
         .await("the backup runs", () -> Release.metric(backup, "millrace_backup_active") == 1);

@@ -25,7 +25,10 @@ final class Cluster {
 
   static final String DOMAIN = NAMESPACE + ".svc.cluster.local";
 
-  /** The name of the image that the packaging has built, with the tag that the chart expects. */
+  /**
+   * The repository name of the container image from this build. The image has the tag that the
+   * chart expects.
+   */
   static final String REPOSITORY = "millrace";
 
   private final Path directory;
@@ -33,7 +36,7 @@ final class Cluster {
   private final Node node;
   private final Kubelet kubelet;
 
-  /** The logs of the cluster and of its pods go to {@code target/kubernetes/NAME}. */
+  /** Starts a cluster. Cluster and pod logs go to {@code target/kubernetes/NAME}. */
   Cluster(String name) throws Exception {
     if (!NetworkNamespace.isInside()) {
       throw new IllegalStateException(
@@ -80,7 +83,7 @@ final class Cluster {
         "the controllers run", () -> client.serviceAccounts().withName("default").get() != null);
   }
 
-  /** The version that the packaging has built. */
+  /** Returns the version of the packaged chart. */
   static String version() throws IOException {
     return Programs.packaged(".tgz").getFileName().toString().replaceAll("^millrace-|\\.tgz$", "");
   }

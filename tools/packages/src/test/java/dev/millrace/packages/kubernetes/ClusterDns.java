@@ -20,9 +20,9 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * Stands in for CoreDNS: serves the A records of Services, and of the pods behind headless ones. It
- * caches answers, including "no such name", so pods see outdated names as in a real cluster. Owned
- * by: its own thread.
+ * A fake CoreDNS. It serves A records for Services, and for the pods of headless Services. Answers
+ * are cached, including NXDOMAIN, so pods see stale records as in a real cluster. Owned by: its own
+ * thread.
  */
 final class ClusterDns {
   static final String ADDRESS = "10.96.0.10";

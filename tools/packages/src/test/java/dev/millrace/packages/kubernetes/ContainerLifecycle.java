@@ -127,7 +127,7 @@ final class ContainerLifecycle {
     if (container.getLifecycle() == null) {
       running.process.terminate();
     } else {
-      // The only hook that pod-features accepts is a sleep.
+      // The preStop hook must be a sleep, because PodFeatures rejects any other hook.
       String seconds = container.getLifecycle().getPreStop().getExec().getCommand().getLast();
       node.supervisor()
           .start(() -> {

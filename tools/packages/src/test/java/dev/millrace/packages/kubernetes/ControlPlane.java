@@ -10,8 +10,8 @@ import java.util.UUID;
  */
 final class ControlPlane {
   /**
-   * Only the controllers that work without a real node. The others would evict the fake kubelet's
-   * pods.
+   * The controllers to run: only those that work without a real node. The others would evict the
+   * fake kubelet's pods.
    */
   private static final String CONTROLLERS =
       "statefulset,deployment,replicaset,job,disruption,endpointslice,garbagecollector,namespace,"
@@ -19,7 +19,10 @@ final class ControlPlane {
 
   private ControlPlane() {}
 
-  /** Returns the administrator's kubeconfig once the API server is ready. */
+  /**
+   * Starts the control plane, waits until the API server is ready, and returns the administrator's
+   * kubeconfig.
+   */
   static Path start(Path directory, Supervisor supervisor) throws Exception {
     String token = UUID.randomUUID().toString();
     Path tokens =

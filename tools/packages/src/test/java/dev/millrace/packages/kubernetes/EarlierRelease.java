@@ -19,7 +19,10 @@ enum EarlierRelease {
     this.commit = commit;
   }
 
-  /** Not the version alone, which the current build has too until the next release. */
+  /**
+   * Returns the image tag. It includes the commit, because the current build may have the same
+   * version number.
+   */
   String tag() {
     return version + "-" + commit;
   }
@@ -32,7 +35,10 @@ enum EarlierRelease {
     return Programs.CACHE.resolve("millrace-" + version + ".tgz");
   }
 
-  /** Maven needs the network, so this runs outside the {@link NetworkNamespace}. */
+  /**
+   * Builds the release. Call this outside the {@link NetworkNamespace}, because Maven needs network
+   * access.
+   */
   void build() throws IOException {
     Process build =
         new ProcessBuilder(Programs.resource("earlier-release"), commit, image().toString())

@@ -27,7 +27,7 @@ final class HttpProbe {
   private int failures;
   private Result result = Result.UNKNOWN;
 
-  /** A null {@code probe}, meaning that none is configured, always succeeds. */
+  /** Pass a null {@code probe} if none is configured. Polling then always succeeds. */
   HttpProbe(@Nullable Probe probe, Container container, String address) {
     this.probe = probe;
     this.container = container;

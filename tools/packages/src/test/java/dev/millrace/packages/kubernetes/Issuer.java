@@ -36,7 +36,7 @@ final class Issuer {
     context.init(null, trust.getTrustManagers(), null);
   }
 
-  /** Writes NAME.crt and NAME.key. */
+  /** Issues a certificate, and writes NAME.crt and NAME.key. */
   private Certificate issue(String name, String options) throws Exception {
     String command =
         "openssl req -x509 -noenc -newkey rsa:2048 -subj /CN=%1$s -keyout %1$s.key -out %1$s.crt %2$s"
@@ -67,7 +67,7 @@ final class Issuer {
     return issued;
   }
 
-  /** Connects, and verifies the host name. */
+  /** Opens a TLS connection with host name verification. */
   SSLSocket connect(String host, int port) throws IOException {
     SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(host, port);
     try {

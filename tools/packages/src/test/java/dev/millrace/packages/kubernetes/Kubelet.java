@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Stands in for the scheduler and the kubelet of a cluster with one node: gives each pod a {@link
- * PodLifecycle}. The real kubelet would change the machine's kernel settings and cgroups.
+ * A fake scheduler and kubelet for a single-node cluster. It runs a {@link PodLifecycle} for each
+ * pod. The real kubelet is not used because it would change the machine's kernel settings and
+ * cgroups.
  */
 final class Kubelet {
   private final Node node;

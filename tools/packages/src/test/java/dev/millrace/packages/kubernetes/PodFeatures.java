@@ -27,7 +27,7 @@ final class PodFeatures {
     new ObjectMapper()
         .valueToTree(pod.getSpec())
         .forEachEntry((name, value) -> check(name, value, accepted, found));
-    // The fake kubelet has no defaults for these fields.
+    // Require the following fields, because the fake kubelet has no defaults for them.
     PodSecurityContext security = pod.getSpec().getSecurityContext();
     if (security == null || security.getRunAsUser() == null || security.getRunAsGroup() == null) {
       found.add("a pod without securityContext.runAsUser and runAsGroup");

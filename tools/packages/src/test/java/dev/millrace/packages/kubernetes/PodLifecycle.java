@@ -53,7 +53,7 @@ final class PodLifecycle {
     this.node = node;
   }
 
-  /** Makes the fault happen within a tick. Thread-safe. */
+  /** Requests a fault, which the pod's thread applies at its next poll. Thread-safe. */
   void inject(Fault fault) {
     this.fault = fault;
   }
@@ -94,7 +94,10 @@ final class PodLifecycle {
     remove();
   }
 
-  /** Binds the pod to the node once its claims are usable; false if it is deleted before that. */
+  /**
+   * Binds the pod to the node once its PersistentVolumeClaims are bound. Returns false if the pod
+   * is deleted first.
+   */
   private boolean schedule() throws InterruptedException {
     while (current().isPresent() && !pod.getSpec().getVolumes().stream().allMatch(this::isUsable)) {
       Thread.sleep(Supervisor.TICK);
@@ -136,7 +139,8 @@ final class PodLifecycle {
     try {
       volumes.update();
     } catch (ApiObjects.Missing _) {
-      // Running containers keep their files; a starting container reports the missing object.
+      // A Secret or ConfigMap is missing. Running containers keep their files, and a starting
+      // container reports the error.
     }
     List<ContainerLifecycle> next =
         initContainers.stream().filter(init -> !init.hasSucceeded()).limit(1).toList();
@@ -202,8 +206,8 @@ final class PodLifecycle {
   }
 
   /**
-   * Keeps a condition's transition time until its status changes, which {@code minReadySeconds}
-   * relies on.
+   * Builds a pod condition. The transition time changes only with the status, because {@code
+   * minReadySeconds} relies on that time.
    */
   private PodCondition condition(String type, boolean holds) {
     PodCondition now =

@@ -77,7 +77,10 @@ final class PodVolumes {
     }
   }
 
-  /** The source, target and access of a mount, for the script {@code container}. */
+  /**
+   * Returns a mount's source, target and access mode, as arguments for the {@code container}
+   * script.
+   */
   List<String> arguments(VolumeMount mount) {
     boolean isReadOnly =
         Boolean.TRUE.equals(mount.getReadOnly())

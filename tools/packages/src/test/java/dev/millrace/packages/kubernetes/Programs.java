@@ -28,7 +28,7 @@ final class Programs {
     return System.getenv().getOrDefault(variable, CACHE + "/" + directory + "/bin") + "/" + program;
   }
 
-  /** A file among this package's resources. */
+  /** Returns the path of a file in the Kubernetes test resources. */
   static String resource(String name) {
     return Path.of("src/test/resources/kubernetes", name).toAbsolutePath().toString();
   }

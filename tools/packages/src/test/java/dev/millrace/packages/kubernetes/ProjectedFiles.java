@@ -10,8 +10,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a ConfigMap or Secret, updated as by the kubelet: each file is a symlink through
- * {@code ..data}, which is atomically switched to a new version of all files.
+ * The volume directory of a ConfigMap or Secret, updated the way the kubelet does it. Each file is
+ * a symlink through {@code ..data}. An update atomically points {@code ..data} at a new version of
+ * all files.
  */
 final class ProjectedFiles {
   private static final String DATA = "..data";

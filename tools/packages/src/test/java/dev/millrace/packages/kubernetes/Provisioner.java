@@ -9,8 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Stands in for a storage driver: creates a volume for each claim, and leaves binding to the real
- * controller.
+ * A fake storage driver. It creates a volume for each PersistentVolumeClaim, and leaves binding to
+ * the real controller.
  */
 final class Provisioner {
   private final KubernetesClient client;
@@ -37,7 +37,7 @@ final class Provisioner {
 
   private void provision(PersistentVolumeClaim claim) throws IOException {
     Path directory = directory(claim);
-    // Like a new ext4 file system: owned by root, and not empty.
+    // Mimic a new ext4 file system, which is owned by root and contains lost+found.
     Programs.run("chmod", "700", Files.createDirectories(directory.resolve("lost+found")));
     PersistentVolume volume =
         new PersistentVolumeBuilder()

@@ -79,7 +79,7 @@ final class RecordingWriter {
     }
   }
 
-  /** Sends no write while the task runs. */
+  /** Pauses writing while the task runs. */
   void pauseDuring(Supervisor.Task task) throws Exception {
     writing.lock();
     try {

@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The packaged chart, installed in a cluster. */
+/** A Helm release of the packaged chart in the test cluster. */
 final class Release {
   static final String NAME = "millrace";
   static final String PASSWORD = "made-up \"pass\\word\" #1 é";
@@ -51,7 +51,7 @@ final class Release {
     return isInstalled;
   }
 
-  /** Lints, then installs or upgrades, and waits until the rollout is complete. */
+  /** Lints the chart, installs or upgrades the release, and waits until the rollout is complete. */
   void apply() throws Exception {
     apply(Programs.packaged(".tgz"));
   }
@@ -63,7 +63,7 @@ final class Release {
     awaitReady();
   }
 
-  /** Renders without access to the cluster and applies the result, as Argo CD does. */
+  /** Renders the chart offline and applies the result with kubectl, as Argo CD does. */
   Program applyRendered() throws IOException {
     Path objects = cluster.supervisor().log("rendered");
     Files.writeString(objects, helm(Programs.packaged(".tgz"), "template", NAME), ISO_8859_1);
@@ -107,7 +107,7 @@ final class Release {
     return cluster.helm(arguments);
   }
 
-  /** Uninstalls, and deletes the claims, which Helm keeps. */
+  /** Uninstalls the release. Also deletes the PersistentVolumeClaims, which Helm would keep. */
   void destroy() throws Exception {
     cluster.helm(List.of("uninstall", NAME));
     isInstalled = false;
@@ -135,7 +135,7 @@ final class Release {
   }
 
   private boolean isRolledOut(StatefulSet set) {
-    // The status may still count a pod that is gone.
+    // Count the pods directly, because the StatefulSet's status may still include a deleted pod.
     List<Pod> pods = pods(set.getMetadata().getName().substring(NAME.length() + 1));
     return pods.stream().filter(Readiness::isPodReady).count() == set.getSpec().getReplicas()
         && set.getMetadata().getGeneration().equals(set.getStatus().getObservedGeneration())
@@ -156,7 +156,7 @@ final class Release {
     return cluster.objects().all(Pod.class);
   }
 
-  /** The pods of some components: node, voter, proxy or backup. */
+  /** Returns the pods of the given components: node, voter, proxy or backup. */
   List<Pod> pods(String... components) {
     return pods().stream()
         .filter(pod ->

@@ -16,7 +16,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Stands in for kube-proxy: forwards each connection to a Service to one of its ready pods. */
+/**
+ * A fake kube-proxy. It accepts connections at a Service's address and forwards each to a ready
+ * pod.
+ */
 final class ServiceProxy {
   private static final int CONNECT_TIMEOUT_MILLIS = 2000;
 

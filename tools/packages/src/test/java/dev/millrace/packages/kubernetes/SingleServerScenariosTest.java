@@ -3,8 +3,8 @@ package dev.millrace.packages.kubernetes;
 import java.util.Map;
 
 /**
- * The chart's mode {@code single}. Only {@code appendfsync always} makes every write survive a
- * crash.
+ * Runs the chart scenarios in {@code single} mode. Uses {@code appendfsync always}, so that every
+ * acknowledged write survives a crash.
  */
 class SingleServerScenariosTest extends ChartScenarios {
   SingleServerScenariosTest() {

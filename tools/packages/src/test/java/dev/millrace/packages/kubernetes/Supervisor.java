@@ -16,8 +16,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Runs the cluster's background tasks and logs events. A background failure fails the test's next
- * wait. Thread-safe.
+ * Runs the cluster's background tasks and logs events. If a background task fails, the test fails
+ * the next time it has to wait in {@link #await}. Thread-safe.
  */
 final class Supervisor {
   /** The interval of all polling loops. */
@@ -42,7 +42,7 @@ final class Supervisor {
     events = new PrintStream(log("events").toFile(), UTF_8);
   }
 
-  /** A log file, which outlives the cluster. */
+  /** Returns the path of a log file. Logs are kept after the cluster stops. */
   Path log(String name) {
     return logs.resolve(name + ".log");
   }

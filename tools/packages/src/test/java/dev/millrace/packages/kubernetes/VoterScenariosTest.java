@@ -10,7 +10,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * The chart's mode {@code voters}, with its default of three nodes, three voters and two proxies.
+ * Runs the chart scenarios in {@code voters} mode, with the default of three nodes, three voters
+ * and two proxies.
  */
 class VoterScenariosTest extends ChartScenarios {
   VoterScenariosTest() {
@@ -105,8 +106,8 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   /**
-   * Loses the volume of node 0, which normally restores the backup but must now sync from the
-   * leader instead.
+   * Deletes the volume of node 0. That node normally restores the backup into an empty volume, but
+   * here it must sync from the leader.
    */
   @Override
   void whileBackedUp() throws Exception {

@@ -125,7 +125,10 @@ class BaseFilterTest {
     }
   }
 
-  /** The target rejects any command that a Redis 8 replica would reject. */
+  /**
+   * The migration target emulates Redis 8.8, so it rejects any command that a Redis 8 replica would
+   * reject.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -138,7 +141,7 @@ class BaseFilterTest {
     stream(new SplittableRandom(1), "s", 20);
     source.done("XADD", "s", 5000, "a", 1);
     source.done("XREADGROUP", "GROUP", "busy", "one", "STREAMS", "s", ">");
-    // This name makes the stream too large for one RESTORE.
+    // The long consumer name makes the stream too large for a single RESTORE.
     source.done("XGROUP", "CREATECONSUMER", "s", "busy", "n".repeat(70_000));
     for (String command : commands.split("; ", -1)) {
       source.done((Object[]) command.split(" ", -1));

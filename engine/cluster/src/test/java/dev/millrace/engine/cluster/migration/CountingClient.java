@@ -11,7 +11,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Increments its own keys, following redirects, and fails if a write is lost or applied twice.
+ * A client that increments its own keys and follows redirects. It fails if a write is lost or
+ * applied twice.
  *
  * <p>Owned by: its own thread; {@link #stop} may be called from any thread.
  */
@@ -29,7 +30,7 @@ final class CountingClient implements Callable<Long> {
     this.keys = keys;
   }
 
-  /** Ends after one more pass over all keys. */
+  /** Makes the client stop after one more pass over all keys. */
   void stop() {
     stopped = true;
   }

@@ -28,9 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Millrace, Redis 8.8 and Valkey 9.1 in one cluster, under reshards, rebalances, concurrent imports
- * and manual failovers in random order. Redis and Valkey cannot read each other's payloads, so one
- * end of every migration is a Millrace node.
+ * Tests a cluster of Millrace, Redis 8.8 and Valkey 9.1 nodes while clients write. Runs reshards,
+ * rebalances, concurrent slot imports and manual failovers in random order. Every migration has a
+ * Millrace node as source or target, because Redis and Valkey cannot read each other's DUMP
+ * payloads.
  */
 @Tag("server")
 @Tag("long")
@@ -39,7 +40,10 @@ class ReshardingUnderWritesTest {
   private static final int SHARDS = 5;
   private static final int SHARD_SLOTS = 3277;
 
-  /** The first slots of every shard have keys; redis-cli moves a master's lowest slots. */
+  /**
+   * How many slots per shard hold keys. These are the shard's lowest slots, which redis-cli moves
+   * first.
+   */
   private static final int USED_SLOTS = 16;
 
   private static final int ROUNDS = 2;
@@ -153,7 +157,10 @@ class ReshardingUnderWritesTest {
             "--cluster-yes"));
   }
 
-  /** The weights are the current slot counts, with a few slots shifted between two masters. */
+  /**
+   * Runs {@code redis-cli --cluster rebalance}, with weights chosen to move six slots between two
+   * masters.
+   */
   private void rebalance() throws Exception {
     List<ProcessPeer> ours = ourMasters();
     List<String> options =
@@ -229,7 +236,7 @@ class ReshardingUnderWritesTest {
         && (isMaster(node) || node.client().text("INFO", "replication").contains("link_status:up"));
   }
 
-  /** The ID, the master and the slots of every node. */
+  /** Returns this node's view of the cluster: the ID, master and slots of each known node. */
   private static List<String> view(ProcessPeer node) {
     return table(node)
         .map(fields -> fields.get(0) + fields.get(3) + fields.subList(8, fields.size()))

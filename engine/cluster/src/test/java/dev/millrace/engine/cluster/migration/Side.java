@@ -34,12 +34,15 @@ final class Side implements AutoCloseable {
     runner = new CommandRunner(SlotHashing.KEYS, seed);
   }
 
-  /** Creates a side that emulates a newer Redis version, including its commands. */
+  /** Creates a dataset that emulates the given Redis version and supports its commands. */
   Side(RedisVersion version, long seed) {
     runner = new CommandRunner(version, seed);
   }
 
-  /** Sets whether commands run as an import's internal client, which bypasses the version check. */
+  /**
+   * Sets whether commands run as the internal client of a slot import. That client may use commands
+   * of any Redis version.
+   */
   void isInternal(boolean internal) {
     runner.client().masterOrInternal(internal);
   }
@@ -122,7 +125,7 @@ final class Side implements AutoCloseable {
     return file.toByteArray();
   }
 
-  /** Converts the annotations of a DUMP payload to RDB aux fields. */
+  /** Converts the Millrace-specific metadata in a DUMP payload to RDB aux fields. */
   private static byte[] withAuxFields(byte[] payload) {
     return new String(payload, StandardCharsets.ISO_8859_1)
         .replace("millrace", "" + (char) 250 + (char) 14 + "millrace-value")
@@ -159,10 +162,7 @@ final class Side implements AutoCloseable {
     return all;
   }
 
-  /**
-   * The values in the given slots, in a canonical form that is independent of how they were
-   * written.
-   */
+  /** Returns the keys and values of the given slots in a canonical form, for comparison. */
   Map<String, String> content(BitSet slots) {
     Map<String, String> all = new TreeMap<>();
     for (String key : keys()) {

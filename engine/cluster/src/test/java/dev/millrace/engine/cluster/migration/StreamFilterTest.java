@@ -40,7 +40,9 @@ class StreamFilterTest {
     target.close();
   }
 
-  /** All commands here have their keys in one slot. */
+  /**
+   * Returns the slot of the first key. This is enough, because no command in this test spans slots.
+   */
   private static int slotOfFirstKey(Request request) {
     return request.keyHash() == 0 ? SlotFinder.NONE : SlotHashing.slotOf(request.keyHash());
   }

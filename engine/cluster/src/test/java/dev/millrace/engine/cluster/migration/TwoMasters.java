@@ -23,7 +23,10 @@ final class TwoMasters implements AutoCloseable {
   ProcessPeer second;
   private final List<ProcessPeer> all = new ArrayList<>();
 
-  /** Starts both masters, passing the cluster arguments to each starter function. */
+  /**
+   * Starts both masters. Each function must start a server with the command-line arguments that it
+   * receives.
+   */
   TwoMasters(Function<String[], ProcessPeer> first, Function<String[], ProcessPeer> second) {
     this.first = start(first);
     this.second = start(second);

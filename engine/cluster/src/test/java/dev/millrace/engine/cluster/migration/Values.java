@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Fills two masters with values of all types, including a large hash, and compares their digests
- * later.
+ * Test data for slot migrations: values of all types, including a large hash. Digests show whether
+ * a migration changed any value.
  */
 final class Values {
   private static final int KEYS = 30;

@@ -9,10 +9,10 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that increments counters and appends each result to a list, following redirects. This
- * detects lost and duplicated writes.
+ * A client that detects lost and duplicated writes. It increments counters, appends each result to
+ * a list, and follows redirects.
  *
- * <p>Owned by: its own thread; the test reads it after {@link #endAndCompare}.
+ * <p>Owned by: its own thread; the test reads its state after {@link #endAndCompare}.
  */
 final class Writer {
   private static final int KEYS = 20;

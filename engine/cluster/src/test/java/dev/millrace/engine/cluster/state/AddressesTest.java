@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** In a cluster of three masters, a different node replies at the address of the second master. */
+/**
+ * Tests address reuse in a cluster of three masters. An unknown node replies at the address of the
+ * second master, which is called the displaced node.
+ */
 class AddressesTest {
   private final Member member = new Member("a");
   private final Node displaced = member.master("b", 2, 2);

@@ -8,7 +8,7 @@ import dev.millrace.engine.cluster.wire.PacketType;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A replica whose master has failed, with two other masters. */
+/** Tests the election of a replica whose master has failed. Two other masters vote. */
 class CandidacyTest {
   private final Member member = new Member("a");
   private final Node master = member.master("b", 1, 1);

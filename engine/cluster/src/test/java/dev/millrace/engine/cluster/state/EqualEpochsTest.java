@@ -10,8 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * A master receives a claim to its slot with the same config epoch as its own. The master has the
- * smaller node ID.
+ * Tests a master whose slot is claimed by another node with an equal config epoch. The master under
+ * test has the smaller node ID.
  */
 class EqualEpochsTest {
   private final Member member = new Member("a");

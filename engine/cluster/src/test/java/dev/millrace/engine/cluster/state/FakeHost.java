@@ -4,10 +4,7 @@ import dev.millrace.engine.cluster.wire.Address;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A fake server whose keys and replication state are set by the test, and which records the calls
- * made to it.
- */
+/** A fake server that records calls. The test sets its keys and replication state. */
 final class FakeHost extends QuietHost {
   final BitSet slotsWithKeys = new BitSet();
   final BitSet dropped = new BitSet();
@@ -21,7 +18,7 @@ final class FakeHost extends QuietHost {
   boolean linkUp = true;
   final BitSet left = new BitSet();
 
-  /** The IP address of its master; empty if it is a master. */
+  /** The IP address of this server's master; empty if this server is a master. */
   String follows = "";
 
   @Override

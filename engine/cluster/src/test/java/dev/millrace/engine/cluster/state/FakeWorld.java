@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fake world in which the test advances the clock, completes disk writes and inspects sent
+ * A fake {@link World}. The test advances the clock, completes disk writes and inspects sent
  * packets.
  */
 final class FakeWorld extends StillWorld {
@@ -21,7 +21,7 @@ final class FakeWorld extends StillWorld {
   /** The connections that were made, oldest first. */
   final List<Wire> wires = new ArrayList<>();
 
-  /** The content of the latest write, even if that write has not completed. */
+  /** The content of the latest write to nodes.conf, even if that write has not completed. */
   String written = "";
 
   /** An established connection that records the packets sent. */
@@ -62,7 +62,7 @@ final class FakeWorld extends StillWorld {
     slowDisk = true;
   }
 
-  /** Completes the oldest pending write; successfully if {@code failure} is null. */
+  /** Completes the oldest pending disk write. A null {@code failure} means success. */
   void endWrite(@Nullable String failure) {
     writing.remove().accept(failure);
   }

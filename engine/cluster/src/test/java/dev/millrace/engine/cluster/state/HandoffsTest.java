@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests slot handoff on one of three masters, as the target or the source of an import. */
+/**
+ * Tests the transfer of slot ownership at the end of a migration. The node under test is one of
+ * three masters, and is either the source or the target.
+ */
 class HandoffsTest {
   private final Member member = new Member("a");
   private final Node source = member.master("b", 2, 2, 3);

@@ -7,7 +7,7 @@ import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.cluster.wire.PacketType;
 import org.junit.jupiter.api.Test;
 
-/** Tests a previously synced replica that detects that it is ahead of its master. */
+/** Tests a replica that was in sync, and then finds that its master has lost data. */
 class MasterDataTest {
   private final Member member = new Member("a");
   private final MasterData data = member.known.masterData;

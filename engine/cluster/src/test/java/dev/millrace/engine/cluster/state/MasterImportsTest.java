@@ -6,7 +6,10 @@ import java.util.BitSet;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A replica that is promoted while its stock master imports slots atomically. */
+/**
+ * Tests promoting a replica while its Redis or Valkey master is in the middle of an atomic slot
+ * import.
+ */
 class MasterImportsTest {
   private final Member member = new Member("a");
   private final MasterImports imports = member.known.masterImports;

@@ -135,8 +135,8 @@ final class Member implements Settings {
   }
 
   /**
-   * Delivers a PONG in which {@code from} reports being a replica of {@code master} with the given
-   * config epoch.
+   * Delivers a PONG with the given config epoch, in which {@code from} reports that it is a replica
+   * of {@code master}.
    */
   void answeredAsReplica(Node from, Node master, long configEpoch, int... slots) {
     Header header =

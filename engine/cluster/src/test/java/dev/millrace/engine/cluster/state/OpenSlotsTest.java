@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** A slot that is being migrated key by key when one of the two masters fails over. */
+/** Tests a failover of the source or target master while a slot is being migrated key by key. */
 class OpenSlotsTest {
   private final Member member = new Member("a");
   private final SlotTable slots = member.known.slots;

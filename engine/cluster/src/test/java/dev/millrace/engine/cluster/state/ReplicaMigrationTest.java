@@ -7,7 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A replica with a sibling, and a master that has lost its only replica. */
+/**
+ * Tests replica migration. The node under test is one of two replicas of its master, and another
+ * master has lost its only replica.
+ */
 class ReplicaMigrationTest {
   private static final int DELAY_MILLIS = 5_000;
 

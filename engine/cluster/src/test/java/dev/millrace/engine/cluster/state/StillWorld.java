@@ -4,7 +4,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A stub world with no other nodes and a frozen clock. */
+/** A stub {@link World} with no other nodes and a frozen clock. */
 class StillWorld implements World {
   private final SplittableRandom random = new SplittableRandom(7);
 

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The packets under {@code /packets} were recorded between nodes of Redis 7.0.15. */
+/**
+ * Tests the cluster bus codec. The packets under {@code /packets} were recorded between Redis
+ * 7.0.15 nodes.
+ */
 class PacketCodecTest {
   private static final int ROUNDS = 2_000;
 

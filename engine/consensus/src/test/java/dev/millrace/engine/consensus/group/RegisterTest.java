@@ -50,8 +50,8 @@ class RegisterTest {
     assertThat(lead(2, B)).isTrue();
     assertThat(lead(2, C)).isFalse();
 
-    // The former leader may have unreplicated writes, so it must resync before it is a member
-    // again.
+    // The former leader may have unreplicated writes, so it must resync before it counts as an
+    // in-sync replica.
     assertThat(group().members()).containsOnlyKeys("b", "c");
     assertThat(lead(3, A)).isFalse();
   }
@@ -67,8 +67,9 @@ class RegisterTest {
   }
 
   /**
-   * The leader crashes while proposing C. After its restart it commits without waiting for C, so
-   * admitting C late would let C be elected without those writes.
+   * The leader proposes node C as an in-sync replica, and crashes. After restarting, it commits
+   * writes without waiting for C. If the old proposal were still accepted, C could be elected
+   * without those writes.
    */
   @Test
   void shouldRejectProposalsFromAnEarlierIncarnationOfTheLeader() {
@@ -83,7 +84,10 @@ class RegisterTest {
     assertThat(admit(again, group().version(), C)).isTrue();
   }
 
-  /** The leader has since dismissed the node, and no longer waits for its ACKs. */
+  /**
+   * A delayed proposal must not add node B to the in-sync replicas. The leader has removed B in the
+   * meantime, and no longer waits for B's ACKs.
+   */
   @Test
   void shouldRejectAProposalWithAStaleVersion() {
     assertThat(lead(1, A)).isTrue();

@@ -3,7 +3,10 @@ package dev.millrace.engine.consensus.member;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A write or an ACK request in a simulated stream. {@code number} is unique. */
+/**
+ * A write or an ACK request in a simulated replication stream. {@code number} identifies the entry
+ * uniquely.
+ */
 record Entry(long number, @Nullable String key, @Nullable String value) {
   static @Nullable String valueOf(String key, List<Entry> stream) {
     for (Entry entry : stream.reversed()) {

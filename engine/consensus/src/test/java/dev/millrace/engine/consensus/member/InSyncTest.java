@@ -95,7 +95,7 @@ class InSyncTest {
     host.pass(1);
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
 
-    // An ACK sent before the new request does not renew the lease.
+    // The follower's earlier ACK does not renew the lease. Only a reply to this new request does.
     requestAck();
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
     acknowledge(host.end);

@@ -4,7 +4,7 @@ import static dev.millrace.engine.consensus.member.SimulatedNode.MILLI;
 
 import java.util.List;
 
-/** Situations about who stays in sync, who leads next, and what followers may read meanwhile. */
+/** Simulation scenarios for in-sync replica membership, leader election and follower reads. */
 final class LeaderChanges {
   private final Simulation world;
 
@@ -13,12 +13,15 @@ final class LeaderChanges {
     world.think(20);
   }
 
-  /** The leader with 0, its followers with 1 and 2. */
+  /** Returns the leader for argument 0, and its followers for 1 and 2. */
   private SimulatedNode node(int afterLeader) {
     return world.nodes().get((world.leader() + afterLeader) % Simulation.NODES);
   }
 
-  /** One follower is slow for a while. It is dismissed once, and returns once it is fast. */
+  /**
+   * Slows one follower down temporarily. It must be removed from the in-sync replicas exactly once,
+   * and rejoin when it is fast again.
+   */
   Simulation slowFollowerDown() {
     world.voters.isReliable = true;
     world.begin();
@@ -32,7 +35,7 @@ final class LeaderChanges {
     world.pass(6_000);
     world.require(world.isMember(slow), "it returns when it is fast");
 
-    // The next leader inherits it.
+    // A new leader must also remove the slow follower.
     SimulatedNode first = node(0);
     node(2).takeOver();
     world.pass(2_000);
@@ -43,7 +46,8 @@ final class LeaderChanges {
   }
 
   /**
-   * A slow follower stays if a majority or min-replicas-to-write needs it, and returns for that.
+   * Checks that a slow follower remains an in-sync replica while min-replicas-to-write needs it.
+   * Once removed, it must rejoin when needed for a majority.
    */
   Simulation needSlowFollower() {
     world.voters.isReliable = true;
@@ -63,7 +67,10 @@ final class LeaderChanges {
     return world;
   }
 
-  /** Commands take many timeouts, on the leader and then on all followers. */
+  /**
+   * Runs commands that last several times the consensus timeout, first on the leader and then on
+   * all followers. There must be no failover.
+   */
   Simulation runLongCommands() {
     world.voters.isReliable = true;
     world.copiesWanted = 1;
@@ -81,7 +88,10 @@ final class LeaderChanges {
     return world;
   }
 
-  /** The leader fails again and again; {@code replica-priority} decides who follows it. */
+  /**
+   * Stops the leader repeatedly, and checks that {@code replica-priority} determines each
+   * successor.
+   */
   Simulation rankFollowers() {
     world.voters.isReliable = true;
     world.begin();
@@ -115,7 +125,10 @@ final class LeaderChanges {
     return world;
   }
 
-  /** The only electable node restarts with less than the two others, which are level. */
+  /**
+   * Restarts the only electable node with older data. The other two nodes have priority 0 and equal
+   * offsets. Some node must still become the leader.
+   */
   Simulation restartBehindUnelectableNodes() {
     world.voters.isReliable = true;
     world.begin();
@@ -135,7 +148,10 @@ final class LeaderChanges {
     return world;
   }
 
-  /** The followers' own commands are slow all the time, and the leader crashes. */
+  /**
+   * Crashes the leader while the followers keep running slow commands. A follower must still be
+   * elected.
+   */
   Simulation loseLeaderOfBusyFollowers() {
     world.voters.isReliable = true;
     world.begin();
@@ -149,7 +165,10 @@ final class LeaderChanges {
     return world;
   }
 
-  /** Clients read on a follower that is cut off, and on one that has writes which are then lost. */
+  /**
+   * Runs reads on a partitioned follower, and then on a follower whose uncommitted writes are lost
+   * in a failover.
+   */
   Simulation readOnFollowers() {
     world.followerReads = true;
     world.think(8);
@@ -161,7 +180,8 @@ final class LeaderChanges {
       world.pass(1_500);
       world.part(List.of());
       world.pass(1_500);
-      // The reader and the leader have writes that the third node lacks, which then leads.
+      // Partition the third node so that it misses writes, then kill the other two so that it
+      // becomes the leader.
       SimulatedNode leader = node(0);
       reader = node(1);
       world.part(List.of(world.nodes().indexOf(node(2))));
@@ -180,7 +200,10 @@ final class LeaderChanges {
     return world;
   }
 
-  /** A follower no longer gets the stream, while it still reaches the leader and not the voters. */
+  /**
+   * Runs reads on a follower whose replication stream is stuck. The follower can still reach the
+   * leader, but not the voters.
+   */
   Simulation readOnDismissedFollower() {
     world.followerReads = true;
     world.think(8);

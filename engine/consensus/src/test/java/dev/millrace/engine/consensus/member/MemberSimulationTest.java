@@ -9,12 +9,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that histories are linearizable under all simulated faults, and that disabling any one
- * rule causes a violation.
+ * Checks that histories are linearizable under all simulated faults. Also checks that disabling any
+ * one of the {@link Rules} causes a violation.
  */
 class MemberSimulationTest {
   /**
-   * About 1,000 failures across both test tiers. Override with {@code -Dconsensus.simulations=…}.
+   * The number of simulations in the fast and long tests together, which inject about 1,000
+   * failures. Override with {@code -Dconsensus.simulations=…}.
    */
   private static final int SIMULATIONS = Integer.getInteger("consensus.simulations", 170);
 

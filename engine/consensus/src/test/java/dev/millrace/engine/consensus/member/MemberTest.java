@@ -24,7 +24,7 @@ class MemberTest {
   private final Register register = new Register();
   private boolean votersAnswer = true;
 
-  /** The stale reply of a lagging voter, or null. */
+  /** If not null, the voters return this stale reply to queries, as a lagging voter would. */
   private @Nullable Answer old;
 
   private final Voters voters =
@@ -87,7 +87,9 @@ class MemberTest {
     propose(new Proposal.Admit("g", "id", led.version(), OTHER, "self", "here:1"));
   }
 
-  /** The leader verifies this node's data, and then the link goes down. */
+  /**
+   * Simulates the leader confirming this node's data, followed by a loss of the replication link.
+   */
   private void confirm(Member member) {
     host.verdict = Verdict.OK;
     host.silence = 0;
@@ -355,7 +357,9 @@ class MemberTest {
     assertThat(member.state()).isEqualTo(Member.State.LEADING);
   }
 
-  /** The node may have granted a lease, possibly before a restart. */
+  /**
+   * The node must wait because it may have granted the leader a lease, possibly before restarting.
+   */
   @Test
   void shouldNotReplaceTheLeaderBeforeTheLeaseExpires() {
     followOther();
@@ -395,8 +399,8 @@ class MemberTest {
   }
 
   /**
-   * Following a stale leader would discard writes that this node has since acknowledged to clients
-   * or to a newer leader.
+   * Following a stale leader would discard acknowledged writes: those that this node acknowledged
+   * to clients, or to a newer leader.
    */
   @Test
   void shouldNotFollowAStaleLeaderAfterARestart() {

@@ -1,6 +1,6 @@
 package dev.millrace.engine.consensus.member;
 
-/** A host outside a cluster, whose clients have no connections. */
+/** A {@link Host} with defaults for tests: no cluster mode and no client connections. */
 interface PlainHost extends Host {
   @Override
   default boolean isInShard(Follower follower) {

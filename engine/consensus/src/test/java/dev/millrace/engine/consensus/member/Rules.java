@@ -8,9 +8,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of {@link Member} that a simulation can disable, each with a scenario that depends on
- * it. The voters' recorded commit offset and the roll call are fallbacks for many rules, so they
- * are disabled along with the rule under test.
+ * The rules of {@link Member} that a simulation can disable, each with a scenario that fails
+ * without the rule. Two fallbacks are disabled along with the rule under test, because they would
+ * mask many failures: the commit offset recorded by the voters, and a restarted node's wait for the
+ * other nodes' offsets.
  */
 enum Rules {
   /** All rules are enabled. */
@@ -48,7 +49,7 @@ enum Rules {
     this.situation = situation;
   }
 
-  /** Runs this rule's scenario with the rule {@code without} disabled. */
+  /** Runs this rule's scenario. The argument {@code without} names the rule to disable. */
   Simulation run(long seed, Rules without) {
     return situation.apply(new Simulation(seed, without));
   }
@@ -155,8 +156,8 @@ enum Rules {
 
       @Override
       long confirmed(Follower follower) {
-        // Requiring an fsync for the lease would also keep a slow follower from being admitted,
-        // masking the admission rules.
+        // Also ignore fsyncs when a rule for joining the in-sync replicas is disabled. Otherwise a
+        // slow follower could never join, which would hide the missing rule.
         return switch (Rules.this) {
           case A_LEASE_NEEDS_AN_FSYNC,
               WAITED_FOR_BEFORE_IT_IS_A_MEMBER,

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * uses the production code for the reply gate and for sending and tracking ACKs.
  */
 final class SimulatedNode extends SimulatedProcess implements PlainHost {
-  /** Acknowledges nothing. */
+  /** The commit offset source of a stopped node: it never commits, so no reply is sent. */
   private static final CommitOffset.Source DOWN =
       new CommitOffset.Source() {
         @Override
@@ -43,7 +43,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   /** Extra latency added to each fsync. */
   long fsyncNanos;
 
-  /** Whether replication and voter replies are stalled, while everything else works. */
+  /** Whether the node receives no replication data and no voter replies. Other traffic flows. */
   boolean isStreamStuck;
 
   private final int number;
@@ -111,7 +111,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     member = null;
     endIncarnation();
     log = new ArrayList<>(log.subList(0, forced));
-    // Held replies are dropped, so their clients time out.
+    // Replies that await a commit are dropped, so their clients time out.
     replies = new GatedReplies(DOWN);
     attached.forEach(one -> one.closed = true);
     attached.clear();
@@ -141,12 +141,12 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     forced = log.size();
   }
 
-  /** Starts an empty master at this address that is not part of the group. */
+  /** Starts an empty standalone master, unrelated to the group, at this node's address. */
   void startAsStranger() {
     isMaster = true;
   }
 
-  /** SIGTERM. */
+  /** Simulates a graceful shutdown by SIGTERM. */
   void stop() {
     Member alive = member;
     if (alive == null || world.rules == Rules.A_PLANNED_STOP_HANDS_OVER) {
@@ -163,7 +163,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
         });
   }
 
-  /** MILLRACE CONSENSUS TAKEOVER. */
+  /** Runs MILLRACE CONSENSUS TAKEOVER. */
   void takeOver() {
     boolean isForced = world.rules == Rules.A_TAKEOVER_IS_NOT_FORCED;
     if (member != null) {
@@ -173,7 +173,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     }
   }
 
-  /** Simulates a long command: pauses the node while it sends busy notices to its peers. */
+  /** Simulates a long command: the node pauses, but keeps telling its peers that it is busy. */
   void runLongCommand(long nanos) {
     Member busy = member;
     if (busy == null || isPaused()) {

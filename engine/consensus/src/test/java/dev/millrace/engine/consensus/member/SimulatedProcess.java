@@ -19,7 +19,7 @@ abstract class SimulatedProcess {
     this.time = time;
   }
 
-  /** Called at the end of each executor round. */
+  /** Called after each task, to model the end of an executor loop iteration. */
   abstract void roundEnded();
 
   final void beginIncarnation(double rate) {
@@ -41,7 +41,7 @@ abstract class SimulatedProcess {
     return time.nanos() < pausedUntil;
   }
 
-  /** See {@link Host#nanos}. */
+  /** Returns the time on this process's clock; see {@link Host#nanos}. */
   public final long nanos() {
     return byOwnClock(time.nanos());
   }
@@ -50,7 +50,7 @@ abstract class SimulatedProcess {
     return at == 0 ? 0 : (long) ((at - startedAt) * clockRate);
   }
 
-  /** See {@link Host#after}. */
+  /** Schedules a task; see {@link Host#after}. */
   public final void after(long nanos, Runnable task) {
     Consumer<@Nullable Void> due = inThisIncarnation(_ -> task.run());
     time.afterNanos(nanos, () -> due.accept(null));
@@ -84,7 +84,7 @@ abstract class SimulatedProcess {
     };
   }
 
-  /** Wraps a callback so that only its first call runs, and only in the current incarnation. */
+  /** Wraps a callback so that it runs at most once, and never after a crash or restart. */
   final <T> Consumer<@Nullable T> once(Consumer<@Nullable T> then) {
     boolean[] answered = {false};
     return inThisIncarnation(answer -> {

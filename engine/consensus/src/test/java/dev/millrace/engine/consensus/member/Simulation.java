@@ -27,16 +27,16 @@ final class Simulation {
   final Timeline time = new Timeline();
   final SimulatedVoters voters;
 
-  /** {@code min-replicas-to-write}. */
+  /** The value of {@code min-replicas-to-write}. */
   int copiesWanted;
 
   /**
-   * The index of a node that receives only reads, so that held writes cannot hide a stale read; -1
-   * for none.
+   * The index of a node to which clients send only reads, or -1 for none. Writes waiting for a
+   * commit on that node could hide a stale read.
    */
   int onlyReadAt = -1;
 
-  /** {@code consensus-follower-reads}. */
+  /** The value of {@code consensus-follower-reads}. */
   boolean followerReads;
 
   int followerReadsServed;
@@ -80,7 +80,8 @@ final class Simulation {
     restartAll();
     time.passNanos(12_000 * MILLI);
     if (nodes.stream().noneMatch(SimulatedNode::leads)) {
-      // A restarted node is waiting for a member that has lost its disk.
+      // Allow more time: a restarted node is still waiting for an in-sync replica that lost its
+      // disk.
       pass(20_000);
     }
     calm = true;
@@ -96,7 +97,7 @@ final class Simulation {
     ask(target);
   }
 
-  /** A client that reads once. */
+  /** Sends a single read to the given node. */
   void addReader(int target) {
     send(target, null, _ -> {});
   }
@@ -136,8 +137,8 @@ final class Simulation {
   }
 
   /**
-   * Advances time until there is a leader, but for less than the roll call's timeout for absent
-   * members.
+   * Advances time until there is a leader, for at most 10 s. That is shorter than a restarted node
+   * waits for absent in-sync replicas.
    */
   void awaitLeader() {
     for (int i = 0; i < 10 && nodes.stream().noneMatch(SimulatedNode::leads); i++) {
@@ -145,7 +146,7 @@ final class Simulation {
     }
   }
 
-  /** Requires that clients are served within the next seconds. */
+  /** Checks that a client gets a reply within the next three seconds. */
   Simulation requireService() {
     calm = true;
     pass(3_000);
@@ -245,8 +246,8 @@ final class Simulation {
   }
 
   /**
-   * Whether another in-sync member exists. No group can survive losing the disks of all its
-   * members.
+   * Whether the in-sync set contains another node, so that this node may lose its disk. No group
+   * survives the loss of all in-sync disks.
    */
   private boolean isSpare(SimulatedNode node) {
     Group group = voters.register.find("main");
@@ -365,8 +366,9 @@ final class Simulation {
   }
 
   /**
-   * Whether the group serves again after the faults end. A group whose last member lost its disk is
-   * exempt; that can happen to a leader just as it dismisses its last follower.
+   * Whether the group serves clients again after the faults end. Also returns true if the last
+   * in-sync node lost its disk, because recovery is then impossible. That can happen to a leader
+   * just as it removes its last in-sync replica.
    */
   boolean servesIfItCan() {
     Group group = voters.register.find("main");

@@ -15,7 +15,7 @@ final class Situations {
     world.think(20);
   }
 
-  /** Returns the leader for 0, and its followers for 1 and 2. */
+  /** Returns the leader for argument 0, and its followers for 1 and 2. */
   private SimulatedNode node(int afterLeader) {
     return world.nodes().get((world.leader() + afterLeader) % NODES);
   }
@@ -32,8 +32,8 @@ final class Situations {
   }
 
   /**
-   * The leader is partitioned from everything but its clients, and detects that as late as
-   * possible.
+   * Partitions the leader from the other nodes and the voters, but not from its clients. The leader
+   * detects the partition as late as possible.
    */
   Simulation cutLeadersOff() {
     world.begin();
@@ -63,7 +63,8 @@ final class Situations {
       world.nodes().get(first).kill();
       world.pass(800);
       int second = world.leader();
-      // The other clients are still waiting for the first leader.
+      // Add a new client, because the existing ones are still waiting for replies from the killed
+      // leader.
       world.addClient(second);
       world.pass(100);
       if (second != first && second != last) {
@@ -115,7 +116,10 @@ final class Situations {
     return recover();
   }
 
-  /** TAKEOVER is sent to a node that has just returned, and later to one that is in sync. */
+  /**
+   * Sends TAKEOVER to a node that has just restarted and is behind, and later to an in-sync
+   * replica.
+   */
   Simulation takeOverWhileBehind() {
     world.begin();
     SimulatedNode behind = node(1);
@@ -141,7 +145,10 @@ final class Situations {
     return recover();
   }
 
-  /** After a power cut, the first node restarts from an old snapshot of its volume. */
+  /**
+   * After a power cut, one node is restored from an old volume snapshot and starts before the
+   * others.
+   */
   Simulation restoreSnapshot() {
     world.begin();
     SimulatedNode restored = node(world.anyOf(NODES));
@@ -156,8 +163,8 @@ final class Situations {
   }
 
   /**
-   * After a power cut, the first node restarts from a volume snapshot that is newer than the
-   * voters' recorded commit offset.
+   * After a power cut, one node is restored from a very recent volume snapshot and starts before
+   * the others. The snapshot is ahead of the commit offset that the voters last recorded.
    */
   Simulation restoreLastMoment() {
     startAloneOnRecentSnapshot();
@@ -166,7 +173,10 @@ final class Situations {
     return world.requireService();
   }
 
-  /** The other nodes return only after the restored one has stopped waiting for them. */
+  /**
+   * Like {@link #restoreLastMoment}, but the other nodes stay down until the restored node has
+   * stopped waiting for them.
+   */
   Simulation restoreLastMomentAlone() {
     SimulatedNode restored = startAloneOnRecentSnapshot();
     Group group = Objects.requireNonNull(world.voters.register.find("main"));
@@ -203,7 +213,8 @@ final class Situations {
 
   private SimulatedNode startAloneOnRecentSnapshot() {
     world.begin();
-    // Only another in-sync replica can detect that such a recent snapshot is stale.
+    // Wait for a second in-sync node. Only such a node can reveal that a very recent snapshot lacks
+    // writes.
     for (int i = 0; i < 100 && world.nodes().stream().filter(world::isMember).count() < 2; i++) {
       world.pass(100);
     }
@@ -216,7 +227,7 @@ final class Situations {
     return restored;
   }
 
-  /** A follower's machine is replaced by a copy of the running leader's. */
+  /** Restarts a follower from a clone of the running leader's volume. */
   Simulation cloneLeader() {
     world.begin();
     SimulatedNode leader = node(0);
@@ -229,7 +240,9 @@ final class Situations {
     return world.requireService();
   }
 
-  /** With {@code min-replicas-to-write 1} both followers are lost while writes wait for them. */
+  /**
+   * Kills both followers while writes wait for their ACKs, with {@code min-replicas-to-write 1}.
+   */
   Simulation loseFollowers() {
     world.copiesWanted = 1;
     world.begin();
@@ -239,7 +252,9 @@ final class Situations {
     return recover();
   }
 
-  /** The leader has a long timeout, and is partitioned from followers that have a short one. */
+  /**
+   * Partitions a leader whose {@code consensus-timeout} is much longer than that of its followers.
+   */
   Simulation mixTimeouts() {
     SimulatedNode patient = world.nodes().getFirst();
     patient.timeoutMillis = 40 * Simulation.TIMEOUT_MILLIS;

@@ -12,7 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that editing a large document rewrites only the affected pieces. */
+/**
+ * Tests that editing a large document rewrites only the affected {@link Pieces}, the memory blocks
+ * that store it.
+ */
 class PiecesTest {
   @Test
   void anEditShouldReplaceOnlyThePieceThatItTouches() {

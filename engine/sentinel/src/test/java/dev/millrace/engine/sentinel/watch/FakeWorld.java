@@ -20,7 +20,7 @@ final class FakeWorld implements World {
 
   private static final long TICK = 100;
 
-  /** A program that was started. */
+  /** Records a script that the Sentinel started. */
   record Program(List<String> words, ProgramEnd end) {}
 
   final Sentinel sentinel;
@@ -39,7 +39,8 @@ final class FakeWorld implements World {
   String password = "";
 
   /**
-   * The saved configuration. The fields below make saves fail, or wait for {@link #finishSaving}.
+   * The last saved configuration. {@code diskFailure} makes saves fail, and {@code isDiskSlow}
+   * makes them wait for {@link #finishSaving}.
    */
   List<List<String>> disk = List.of();
 

@@ -7,7 +7,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A master that restarts without its data is failed over before a full sync empties its replicas.
+ * Tests that Sentinel replaces a master that restarted without its data, before a full sync can
+ * empty the replicas.
  */
 class LostDataTest {
   private static final String LOST = "+master-lost-data master m 10.0.0.1 6379";
@@ -50,8 +51,8 @@ class LostDataTest {
   }
 
   /**
-   * Fails over, restarts the former master with one key and these INFO fields, and returns whether
-   * it is made a replica.
+   * Runs a failover, then restarts the former master with one key and the given INFO fields.
+   * Returns whether Sentinel makes that server a replica.
    */
   private boolean rejoinsAfterAFailover(long millisLater, String fields) {
     emptied.stop();

@@ -6,7 +6,10 @@ import dev.millrace.engine.client.Reply;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a new process at a known replica's address is reconfigured as a replica. */
+/**
+ * Tests how Sentinel treats a new process at a known replica's address: it is either made a replica
+ * or left alone as unrelated.
+ */
 class RecognitionTest {
   private static final String OURS = "a".repeat(40);
   private static final String MILLRACE = "millrace_version:1\r\n";
@@ -20,8 +23,8 @@ class RecognitionTest {
   }
 
   /**
-   * Replaces the replica with a master that has a different replication ID. The arguments are extra
-   * INFO fields for the old and the new process.
+   * Replaces the replica with a master that has a different replication ID. {@code before} and
+   * {@code after} are extra INFO fields of the old and the new process.
    */
   private void replace(String before, String after) {
     world.hosts.put("b.example", there.ip);

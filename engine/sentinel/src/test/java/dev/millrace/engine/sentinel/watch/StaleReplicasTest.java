@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.client.Reply;
 import org.junit.jupiter.api.Test;
 
-/** A replica whose link is up is still not promoted while its data is old. */
+/**
+ * Tests that Sentinel does not promote a replica with stale data, even if its replication link is
+ * up.
+ */
 class StaleReplicasTest {
   private static final String PROMOTION = "SLAVEOF NO ONE";
 

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The convergence check after faults end: all nodes have the same view of the cluster, and every
- * slot is served.
+ * Checks that the cluster converges once faults stop: all nodes must have the same view, and every
+ * slot must be served.
  */
 final class Agreement {
   private Agreement() {}
@@ -68,8 +68,8 @@ final class Agreement {
   }
 
   /**
-   * Describes how the witness's view of a node differs from that node's actual state; null if they
-   * match.
+   * Compares what {@code witness} knows about {@code node} with the actual state. Returns the
+   * difference, or null if there is none.
    */
   private static @Nullable String viewMismatch(
       SimulatedNode witness, SimulatedNode node, BitSet slots) {

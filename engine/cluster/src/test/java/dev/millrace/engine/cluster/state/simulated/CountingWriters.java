@@ -7,17 +7,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Clients that increment one counter per slot. Replication is asynchronous, so an increment may be
- * lost if the master is replaced before replicating it, or if the master has replicas and is
- * already marked as failed. All other increments are <em>safe</em>: each must return a unique value
- * that is greater than all earlier safe values.
+ * Clients that increment one counter per slot, to detect lost writes. Replication is asynchronous,
+ * so losing an increment is allowed in two cases: the master is replaced before replicating it, or
+ * the master has replicas and is already marked as failed. All other increments are <em>safe</em>.
+ * Each safe increment must return a unique value, greater than all earlier safe values.
  */
 final class CountingWriters {
   private static final int COUNTERS = 8;
   private static final int SLOT_DISTANCE = 2048;
 
   /**
-   * An acknowledged increment, with the master's replica count and the highest earlier safe value.
+   * An acknowledged increment. {@code replicas} is the master's replica count at the time. {@code
+   * floor} is the counter's highest fully replicated value at the time.
    */
   private record Increment(
       SimulatedNode node, int counter, long value, long offset, long replicas, long floor) {}
@@ -65,7 +66,10 @@ final class CountingWriters {
     network.timeline.after(1 + network.random.nextInt(10), this::write);
   }
 
-  /** A master may not know of a new replica yet, nor that an old one has left. */
+  /**
+   * Returns the master's actual replica count or the count that it knows of, whichever is larger.
+   * The master's view may be out of date.
+   */
   private long replicas(SimulatedNode master) {
     long following = network.nodes.stream().filter(node -> node.server.master() == master).count();
     return Math.max(following, master.self().replicas().size());
@@ -94,7 +98,10 @@ final class CountingWriters {
     return true;
   }
 
-  /** Fails unless every counter gets a safe increment in this time. */
+  /**
+   * Advances time by {@code millis}, and fails unless every counter gets a fully replicated
+   * increment meanwhile.
+   */
   void requireProgress(long millis) {
     int[] before = safe.stream().mapToInt(BitSet::length).toArray();
     network.timeline.pass(millis);

@@ -4,8 +4,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulated storage of nodes.conf. A write that fails, or is in progress when the process dies,
- * may or may not be persisted.
+ * The simulated disk that stores nodes.conf. A write may or may not be persisted if it fails, or if
+ * the process dies during it.
  */
 final class Disk {
   private static final int QUICK_MILLIS = 8;

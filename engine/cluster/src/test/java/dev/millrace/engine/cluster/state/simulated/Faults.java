@@ -59,8 +59,8 @@ final class Faults {
   }
 
   /**
-   * Crashes nodes right after they vote, and partitions the replicas from each other so that they
-   * request votes in the same epoch.
+   * Crashes nodes right after they vote. Also partitions the replicas from each other, so that
+   * several request votes in the same epoch.
    */
   void disturbElections(int withinMillis) {
     List<SimulatedNode> replicas =

@@ -12,7 +12,10 @@ final class Network extends SimulatedNetwork {
   final Mistake planted;
   final List<SimulatedNode> nodes = new ArrayList<>();
 
-  /** Once set, replicas compare their data with their master's. */
+  /**
+   * Whether a node's volume has been restored from a backup. From then on, replicas check whether
+   * their master has lost data.
+   */
   boolean hasRestoredVolumes;
 
   private int addressesGiven;

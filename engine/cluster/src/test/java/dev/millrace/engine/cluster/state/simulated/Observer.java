@@ -2,12 +2,15 @@ package dev.millrace.engine.cluster.state.simulated;
 
 import dev.millrace.engine.cluster.wire.Packet;
 
-/** Receives a node's events, and may crash the node at exactly that point. */
+/**
+ * A listener for events on simulated nodes. A callback may crash the node at the moment of the
+ * event.
+ */
 interface Observer {
   /** Called when a node has started from its nodes.conf. */
   void started(SimulatedNode who);
 
-  /** Called when a node's volume is replaced, which loses its persisted votes and epochs. */
+  /** Called when a node's volume is replaced. The node loses its persisted votes and epochs. */
   default void restored(SimulatedNode who) {}
 
   /** Called when a node sends a packet. */

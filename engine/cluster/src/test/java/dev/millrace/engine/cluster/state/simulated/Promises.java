@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  * Checks the safety invariants against each node's packets, persisted state and role changes:
  *
  * <ul>
- *   <li>A master votes at most once per epoch, and not at all in the epoch of its own election.
+ *   <li>A master votes at most once per epoch, and never in the epoch in which it was elected.
  *   <li>An election needs a majority, and has at most one winner per epoch. This holds only among
  *       nodes that agree on the set of masters: during a partition, a replaced master and its
  *       successor may both vote.
@@ -80,7 +80,10 @@ final class Promises {
     followed.remove(who);
   }
 
-  /** A restored node has old epochs, and may resume a former role without an election. */
+  /**
+   * Records that a node was restored from a backup. Such a node has old epochs, and may resume a
+   * former role without an election.
+   */
   void restored(SimulatedNode who) {
     kept.remove(who);
     restored.add(who);
@@ -112,7 +115,10 @@ final class Promises {
     kept.put(who, now.after(before));
   }
 
-  /** Whether the latest event promoted this node. If so, checks the election. */
+  /**
+   * Returns whether the latest event promoted the node. If so, also verifies that the election was
+   * valid.
+   */
   boolean replacesItsMaster(SimulatedNode who) {
     Node self = who.self();
     Node master = self.master();

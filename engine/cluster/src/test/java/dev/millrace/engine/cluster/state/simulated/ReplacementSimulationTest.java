@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Simulates reused addresses, lost and restored volumes, and removed nodes. Takes the same system
+ * Simulates IP address reuse, volume loss, volume restores and node removal. Takes the same system
  * properties as {@link SimulationTest}.
  */
 class ReplacementSimulationTest {

@@ -26,7 +26,10 @@ final class Replacements {
   private final Configuration configuration;
   private final ObjLongConsumer<List<SimulatedNode>> agreement;
 
-  /** Enough for a failure to be detected, a second election, and the FAIL flag to be cleared. */
+  /**
+   * How long to wait for recovery. Covers failure detection, two elections, and clearing the FAIL
+   * flag.
+   */
   private final long patienceMillis;
 
   Replacements(
@@ -46,7 +49,7 @@ final class Replacements {
 
   // Addresses
 
-  /** Some or all nodes restart, at each other's addresses or at new ones. */
+  /** Restarts some or all nodes, at each other's addresses or at new addresses. */
   void shuffleAddresses() {
     List<SimulatedNode> moving = new ArrayList<>(nodes);
     Collections.shuffle(moving, random);
@@ -86,7 +89,10 @@ final class Replacements {
         .equals(node.ip());
   }
 
-  /** A master restarts immediately with an empty volume and a new ID, and is sometimes re-added. */
+  /**
+   * Restarts a master immediately with an empty volume, and therefore a new ID. In some runs, the
+   * node rejoins the cluster right away.
+   */
   void loseVolume() {
     SimulatedNode master = shard().getFirst();
     String id = master.self().id();
@@ -123,8 +129,8 @@ final class Replacements {
   }
 
   /**
-   * A shard is restored from before a failover, but its former master, which may have the newest
-   * data, stays down.
+   * Restores a shard from snapshots taken before a failover. The former master stays down, although
+   * it may have the newest data.
    */
   void restoreShardWithoutItsFormerMaster() {
     List<SimulatedNode> shard = shard();
@@ -140,7 +146,7 @@ final class Replacements {
     agreement.accept(living, patienceMillis);
   }
 
-  /** Takes a snapshot of each node, and then promotes the first replica. */
+  /** Snapshots each node's volume, and then promotes the first replica. */
   private Map<SimulatedNode, Volume> snapshotsAndFailover(List<SimulatedNode> shard) {
     List<SimulatedNode> order = new ArrayList<>(shard);
     Collections.shuffle(order, random);
@@ -153,7 +159,10 @@ final class Replacements {
     return volumes;
   }
 
-  /** A master is restored, and accepts more writes than it lost before its replicas start. */
+  /**
+   * Restores a master from a snapshot while its replicas are down. Before the replicas start, new
+   * writes take the master past its old offset.
+   */
   void restoreMasterBeforeItsReplicas() {
     List<SimulatedNode> shard = shard();
     SimulatedNode master = shard.getFirst();
@@ -189,7 +198,7 @@ final class Replacements {
     }
   }
 
-  /** A shard is restored from before it received a slot. */
+  /** Moves a slot to a shard, and then restores the shard from snapshots taken before the move. */
   void restoreFromBeforeSlotMove() {
     List<SimulatedNode> shard = shard();
     SimulatedNode target = shard.getFirst();
@@ -216,7 +225,10 @@ final class Replacements {
     awaitConvergence();
   }
 
-  /** A master is restored from before its promotion, and its former master serves another shard. */
+  /**
+   * Restores a master from a snapshot taken when it was still a replica. The node that it followed
+   * back then has since moved to another shard.
+   */
   void restoreAfterTheFormerMasterHasLeft() {
     List<SimulatedNode> shard = shard();
     SimulatedNode former = shard.getFirst();
@@ -254,7 +266,10 @@ final class Replacements {
 
   // Returning masters
 
-  /** Two masters bump to the same epoch, and one fails over before it sees the collision. */
+  /**
+   * Two masters bump their config epochs to the same value. One is killed and replaced before it
+   * notices the collision, and later restarts.
+   */
   void returnIntoAnEpochCollision() {
     List<SimulatedNode> shard = shard();
     SimulatedNode master = shard.getFirst();
@@ -294,8 +309,8 @@ final class Replacements {
   }
 
   /**
-   * Whether the node's fault message contains the remedy. With {@code
-   * cluster-require-full-coverage}, its state must also not be ok.
+   * Whether the node's fault message contains the text {@code remedy}. With {@code
+   * cluster-require-full-coverage}, the node must also report the cluster as down.
    */
   private boolean reportsRemedy(SimulatedNode node, String remedy) {
     return node.cluster().fault().contains(remedy)
@@ -317,7 +332,7 @@ final class Replacements {
     }
   }
 
-  /** A node is forgotten, but keeps running and is not reset. */
+  /** Removes a node with CLUSTER FORGET, without stopping or resetting that node. */
   void forgetRunningNode() {
     String id = shard().getLast().self().id();
     user.forget(id);
@@ -327,8 +342,7 @@ final class Replacements {
   }
 
   /**
-   * Returns a master followed by its replicas, after waiting for them to sync and persist their
-   * state.
+   * Returns the nodes of one shard, master first. Waits for them to sync and persist their state.
    */
   private List<SimulatedNode> shard() {
     timeline.pass(8_000);

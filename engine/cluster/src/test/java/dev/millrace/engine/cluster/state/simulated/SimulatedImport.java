@@ -8,10 +8,10 @@ import java.util.BitSet;
 import java.util.function.Consumer;
 
 /**
- * Sends the requests of one slot import in the same order as the server. The data copy is modelled
- * by returning the counter in the reply to the pause. All safety checks are left to {@link
- * Handoffs}: the import tries to claim the slot even if its epochs are not reserved or its replicas
- * lack the copy.
+ * Simulates one slot import, sending requests in the same order as the real server. A slot's only
+ * data is a counter, which the source returns when it pauses writes. This class leaves all safety
+ * checks to {@link Handoffs}: it tries to claim the slot even before the epochs are reserved or the
+ * target's replicas have the data.
  */
 final class SimulatedImport {
   private static final int RESENT_AFTER_MILLIS = 200;
@@ -21,13 +21,16 @@ final class SimulatedImport {
     NONE,
     /** The importer claims the slot with an epoch that the source has not seen. */
     NO_FENCE,
-    /** The importer reports that the copy ends at offset 0, which every replica has reached. */
+    /**
+     * The importer does not wait for its replicas: it reports that the imported data ends at offset
+     * 0.
+     */
     NO_WAIT_FOR_REPLICAS,
-    /** Writes are accepted during a handoff. */
+    /** Writes to the slot are not paused while its ownership is transferred. */
     NO_PAUSE
   }
 
-  /** One run of a node's process: its connections end with it. */
+  /** A node's process from one start to its exit. Connections do not outlive an incarnation. */
   private record Incarnation(SimulatedNode node, Cluster cluster) {
     boolean lasts() {
       return node.runs() && node.cluster() == cluster;
@@ -128,7 +131,7 @@ final class SimulatedImport {
     }
   }
 
-  /** Sends a request, occasionally delaying it beyond the pause timeout. */
+  /** Sends a request. Some requests are delayed until the source's write pause has timed out. */
   private void send(Incarnation to, Consumer<Handoffs> request) {
     boolean isLate = network.random.nextInt(20) == 0;
     long delay = isLate ? network.random.nextInt(2_000) : network.latency();

@@ -45,7 +45,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     return ip;
   }
 
-  /** Assigns a new IP address for the next start. */
+  /** Assigns a new IP address to use after the next restart. */
   void move() {
     moveTo(network.freeAddress());
   }

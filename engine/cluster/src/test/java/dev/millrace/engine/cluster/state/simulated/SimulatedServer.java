@@ -53,7 +53,9 @@ final class SimulatedServer implements Host {
   private long stalledUntilMillis;
   private boolean holdsWrites;
 
-  /** The last write made as a master. Cleared by the first sync from a new master. */
+  /**
+   * The ID of the last write accepted as a master. Reset to 0 by the first sync from a new master.
+   */
   private int ownWrite;
 
   private boolean gaveWritesUp;
@@ -108,7 +110,7 @@ final class SimulatedServer implements Host {
     return network.at(masterIp);
   }
 
-  /** Whether writes accepted as a master were lost after demotion. */
+  /** Whether a demotion made this server lose writes that it had accepted as a master. */
   boolean gaveWritesUp() {
     return gaveWritesUp;
   }
@@ -139,7 +141,7 @@ final class SimulatedServer implements Host {
     node.after(1 + network.random.nextInt(WRITE_MILLIS), this::takeWrites);
   }
 
-  /** Applies a write that makes a slot non-empty or empty. */
+  /** Applies a write to the slot. {@code keys} says whether the slot has keys afterwards. */
   void write(int slot, boolean keys) {
     BitSet slots = (BitSet) data.slots.clone();
     slots.set(slot, keys);
@@ -188,7 +190,9 @@ final class SimulatedServer implements Host {
     node.after(1 + network.random.nextInt(COPY_MILLIS), () -> copy(link));
   }
 
-  /** The checks of {@code MasterGuard}. */
+  /**
+   * Whether this replica may sync from the given node. Mirrors the checks of {@code MasterGuard}.
+   */
   private boolean mayCopy(SimulatedNode from) {
     Node master = node.self().master();
     if (master == null || !master.id().equals(from.self().id())) {

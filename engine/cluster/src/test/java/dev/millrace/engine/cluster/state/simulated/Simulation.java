@@ -59,7 +59,7 @@ final class Simulation implements Observer {
     });
   }
 
-  /** Runs one of the situations in which processes and volumes are replaced. */
+  /** Runs one of the scenarios in {@link Replacements}. */
   void run(Consumer<Replacements> situation) {
     run(() -> situation.accept(new Replacements(network, user, configuration, this::await)));
   }
@@ -119,7 +119,7 @@ final class Simulation implements Observer {
     repairAndConverge();
   }
 
-  /** Without faults, a manual failover completes quickly and loses no writes. */
+  /** Checks that a manual failover without faults completes quickly and loses no writes. */
   private void replaceMaster() {
     SimulatedNode replica = network.nodes.getLast();
     timeline.pass(2_000);
@@ -162,8 +162,8 @@ final class Simulation implements Observer {
   }
 
   /**
-   * After a node is lost permanently, all slots must be served again, provided that its shard has
-   * another node.
+   * Kills one node permanently. If its shard has another node, checks that all slots are served
+   * again.
    */
   private void loseOneNode() {
     List<SimulatedNode> living = new ArrayList<>(network.nodes);

@@ -12,9 +12,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * Masters import slots from each other concurrently under {@link CountingWriters}, while nodes are
- * killed, stopped and partitioned. With an even seed every master has a replica. The handoff, the
- * claims, the elections and the bus are the real code.
+ * Simulates masters that import slots from each other concurrently while {@link CountingWriters}
+ * write. Nodes are killed, suspended and partitioned meanwhile. With an even seed, every master has
+ * a replica. Slot handoff, slot claims, elections and the cluster bus use the production code.
  */
 final class SlotMoveSimulation implements Observer {
   private static final int MASTERS = 4;
@@ -43,7 +43,7 @@ final class SlotMoveSimulation implements Observer {
     }
   }
 
-  /** Returns how many imports completed. */
+  /** Runs the simulation and returns the number of completed imports. */
   int run() {
     StateLog log = new StateLog(network);
     try (log) {
@@ -114,7 +114,10 @@ final class SlotMoveSimulation implements Observer {
     }
   }
 
-  /** Kills a node and restarts it after a random delay, before or after its replica is promoted. */
+  /**
+   * Kills a node and restarts it after a random delay. Its replica may or may not have been
+   * promoted by then.
+   */
   private void kill(SimulatedNode node) {
     if (node.answers()) {
       network.tell(node, "is killed");

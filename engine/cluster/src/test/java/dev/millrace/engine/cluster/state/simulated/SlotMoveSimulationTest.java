@@ -11,7 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Concurrent imports under kills, failovers, partitions, stalls and slow disks, in virtual time.
+ * Simulates concurrent slot imports under crashes, failovers, partitions, stalls and slow disks, in
+ * virtual time.
  */
 class SlotMoveSimulationTest {
   private static final int FAST_SEEDS = 4;

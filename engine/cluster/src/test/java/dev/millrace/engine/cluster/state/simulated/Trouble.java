@@ -17,7 +17,10 @@ enum Trouble {
   /** The permanent loss of a node. */
   LOST_NODE;
 
-  /** Even seeds run {@code ANY}; odd seeds cycle through the scenarios. */
+  /**
+   * Picks the scenario for a seed. Even seeds get {@code ANY}; odd seeds cycle through all
+   * scenarios.
+   */
   static Trouble of(long seed) {
     return seed % 2 == 0 ? ANY : values()[(int) (seed / 2 % values().length)];
   }

@@ -22,7 +22,10 @@ final class User {
   private static final int PAUSE_MILLIS = 300;
   private static final int MOST_SLOTS = 5;
 
-  /** Outlasts the one-minute ban after CLUSTER FORGET, which starts late on a paused node. */
+  /**
+   * The delay before a removed node is added again. It exceeds the one-minute ban of CLUSTER FORGET
+   * by a margin, because a suspended node starts the ban late.
+   */
   private static final int FORGOTTEN_MILLIS = 100_000;
 
   private final Network network;
@@ -213,7 +216,7 @@ final class User {
     network.timeline.after(FORGOTTEN_MILLIS, this::reunite);
   }
 
-  /** As {@code redis-cli --cluster del-node}. */
+  /** Removes a replica, as {@code redis-cli --cluster del-node} does. */
   void deleteNode(SimulatedNode replica) {
     forget(replica.self().id());
     promises.ordered(replica, Failover.TAKEN);
@@ -229,7 +232,7 @@ final class User {
     }
   }
 
-  /** Assigns a slot that no master serves, as {@code redis-cli --cluster fix}. */
+  /** Assigns an unserved slot to {@code owner}, as {@code redis-cli --cluster fix} does. */
   void fix(int slot, SimulatedNode owner) {
     tell(
         owner,

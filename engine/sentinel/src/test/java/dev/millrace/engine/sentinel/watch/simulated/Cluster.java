@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Three or five Sentinels that watch one or two masters with one to four replicas each. */
+/**
+ * A simulated deployment: three or five Sentinels that monitor one or two masters. Each master has
+ * one to four replicas.
+ */
 final class Cluster {
   final Network network;
   final Writes writes = new Writes();
@@ -119,7 +122,10 @@ final class Cluster {
     return true;
   }
 
-  /** Whether all Sentinels report the same master for the group, other than the lost server. */
+  /**
+   * Whether all Sentinels agree on the group's master, and that master is not the server {@code
+   * lost}.
+   */
   boolean doesWithout(Machine lost, Group group) {
     for (SimulatedRedis server : group.servers()) {
       if (server != lost && server.replication.isMaster()) {

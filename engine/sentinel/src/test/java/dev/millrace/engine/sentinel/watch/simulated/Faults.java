@@ -58,8 +58,8 @@ final class Faults {
   }
 
   /**
-   * Kills the master on a slow network, so that several Sentinels run for election, and crashes
-   * Sentinels right after they vote.
+   * Kills the master and slows the network, so that several Sentinels run for election. Crashes
+   * some Sentinels right after they vote.
    */
   void disturbElection(Group group, long withinMillis) {
     network.slowDown(1000);
@@ -172,7 +172,9 @@ final class Faults {
     return new Fault("misled", server, () -> {});
   }
 
-  /** Kills a server, which later restarts empty, after the others have received its writes. */
+  /**
+   * Kills a server whose writes the other servers have received. The server later restarts empty.
+   */
   private Fault withoutData(SimulatedRedis who) {
     who.kill();
     return new Fault("killed, its disk lost", who, who::startWithoutData);

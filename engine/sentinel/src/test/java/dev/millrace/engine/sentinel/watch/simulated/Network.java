@@ -38,7 +38,8 @@ final class Network extends SimulatedNetwork {
   }
 
   /**
-   * Moves a machine to the address of {@code from}, whose DNS name still resolves to that address.
+   * Gives {@code machine} the IP address of {@code from}. The DNS name of {@code from} still
+   * resolves to that address.
    */
   void takeAddress(Machine machine, Machine from) {
     byAddress.values().remove(machine);

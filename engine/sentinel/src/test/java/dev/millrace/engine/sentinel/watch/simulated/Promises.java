@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Promises {
   /**
-   * The maximum age of a down report that counts towards the quorum: five seconds plus network
-   * delay.
+   * How long a Sentinel's report that the master is down counts towards the quorum: five seconds,
+   * plus a margin for network delay.
    */
   private static final long OPINION_MILLIS = 30_000;
 
-  /** An epoch of one master. */
+  /** Identifies an epoch of one monitored master. */
   private record Term(String master, long epoch) {}
 
   private record Ballot(String voter, Term term) {}
@@ -37,7 +37,10 @@ final class Promises {
   private static final class Seen {
     final Map<String, Long> written = new HashMap<>();
 
-    /** Announced epochs. They may be ahead of the saved epochs, so a crash may lose them. */
+    /**
+     * The epochs that the Sentinel has announced in hello messages. They may not be saved yet, so a
+     * crash may lose them.
+     */
     final Map<String, Long> said = new HashMap<>();
 
     final Set<String> down = new HashSet<>();
@@ -88,7 +91,7 @@ final class Promises {
     }
   }
 
-  /** The name in "master NAME IP PORT …". */
+  /** Extracts NAME from an event text of the form "master NAME IP PORT …". */
   private static String master(String text) {
     return text.split(" ", 3)[1];
   }

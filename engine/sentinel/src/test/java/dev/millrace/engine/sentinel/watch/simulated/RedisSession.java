@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The server side of a connection to a simulated Redis from a Sentinel, replica or writer. */
+/**
+ * A simulated Redis server's end of a connection. The client is a Sentinel, a replica or a writer.
+ */
 final class RedisSession extends Session {
   private static final Reply OK = new Reply.Status("OK");
   private static final List<String> ALWAYS =
@@ -121,7 +123,7 @@ final class RedisSession extends Session {
     return authenticated ? OK : new Reply.Failure("WRONGPASS invalid username-password pair.");
   }
 
-  /** Ignores CLIENT SETNAME. CLIENT KILL TYPE skips the caller and replicas. */
+  /** Handles CLIENT. SETNAME is ignored, and KILL TYPE skips the caller and replicas. */
   private Reply client(List<String> words) {
     if (words.get(1).equalsIgnoreCase("KILL")) {
       boolean subscribers = words.getLast().equalsIgnoreCase("pubsub");
@@ -166,7 +168,7 @@ final class RedisSession extends Session {
     return new Reply.Number(write);
   }
 
-  /** WAIT for one replica. */
+  /** Handles WAIT for one replica, with the deadline {@code end}. */
   private void await(long end) {
     if (!replication.isMaster()) {
       answer(new Reply.Failure("UNBLOCKED force unblock from blocking operation"));
@@ -205,7 +207,7 @@ final class RedisSession extends Session {
         .formatted(replicaHost, replicaPort, acknowledged);
   }
 
-  /** The server closes the connection. */
+  /** Closes the connection from the server side. */
   void end() {
     socket.close();
     lost("");

@@ -112,7 +112,7 @@ final class Replication {
     }
   }
 
-  /** Becomes a replica of a caught-up replica, which PSYNC FAILOVER promotes. */
+  /** Swaps roles with a caught-up replica, by following it with PSYNC FAILOVER. */
   void giveWayTo(String host, int port) {
     takesOver = true;
     follow(host, port);
@@ -228,8 +228,8 @@ final class Replication {
   }
 
   /**
-   * Adopts the master's replication ID and data. The previous ID stays valid up to {@code
-   * sameUpTo}, or not at all if that is negative.
+   * Adopts the master's replication ID and data. The previous ID stays valid up to offset {@code
+   * sameUpTo}. A negative offset discards the previous ID.
    */
   private void adopt(Reply.Items state, long sameUpTo) {
     if (!id.equals(text(state, 1))) {
@@ -267,8 +267,8 @@ final class Replication {
   }
 
   /**
-   * Applies a stream chunk, which holds the resulting dataset, the end offset and an optional
-   * message to publish.
+   * Applies a chunk of the replication stream. A chunk holds the resulting dataset, the end offset
+   * and an optional Pub/Sub message.
    */
   private void take(Reply.Items piece) {
     heardAt = server.clock();

@@ -6,7 +6,10 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests servers that reappear at a known address with stale data or as a different server. */
+/**
+ * Tests what Sentinel does when a server returns with stale data, or an unrelated server appears at
+ * a known address.
+ */
 class ReturningServersTest {
   private static final int SEEDS = 8;
 

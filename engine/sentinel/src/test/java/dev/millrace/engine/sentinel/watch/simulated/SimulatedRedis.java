@@ -93,7 +93,7 @@ final class SimulatedRedis extends Machine {
     return session;
   }
 
-  /** The LOADING or BUSY error that most commands currently get, or null. */
+  /** Returns the LOADING or BUSY error if the server is in that state, otherwise null. */
   @Nullable String refusal() {
     if (loading) {
       return "LOADING Redis is loading the dataset in memory";

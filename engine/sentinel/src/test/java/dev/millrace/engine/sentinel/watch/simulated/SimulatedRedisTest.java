@@ -6,7 +6,7 @@ import dev.millrace.engine.simulation.Writes;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Simulated servers replicate, change their roles and lose writes as a redis-server does. */
+/** Tests that simulated servers replicate, change roles and lose writes as redis-server does. */
 class SimulatedRedisTest {
   private final Network network = new Network(new SplittableRandom(1), Mistake.NONE);
   private final Writes writes = new Writes();

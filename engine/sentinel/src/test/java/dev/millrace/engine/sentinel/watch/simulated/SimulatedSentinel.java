@@ -15,7 +15,10 @@ final class SimulatedSentinel extends Machine implements World {
   private Level logLevel = Level.NOTICE;
   static final int PORT = 26379;
 
-  /** Receives a Sentinel's events, and may crash the Sentinel at exactly that point. */
+  /**
+   * A listener for events on simulated Sentinels. A callback may crash the Sentinel at the moment
+   * of the event.
+   */
   interface Observer {
     void started(SimulatedSentinel who);
 
@@ -164,7 +167,10 @@ final class SimulatedSentinel extends Machine implements World {
         });
   }
 
-  /** Saves run one at a time, and each is durable shortly before its callback runs. */
+  /**
+   * Saves the configuration file. Saves run one at a time, and each becomes durable shortly before
+   * its callback runs.
+   */
   @Override
   public void save(Consumer<@Nullable String> then) {
     List<List<String>> lines = sentinel.lines();

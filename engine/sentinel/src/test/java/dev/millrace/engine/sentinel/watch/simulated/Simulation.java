@@ -123,8 +123,8 @@ final class Simulation implements SimulatedSentinel.Observer {
   }
 
   /**
-   * One server fails, briefly or for longer. There must be a failover only if it was the master,
-   * and writes confirmed by WAIT must survive.
+   * Makes one server fail temporarily. A failover is allowed only if that server was the master.
+   * Writes confirmed by WAIT must survive.
    */
   private void loseOneServer() {
     Group group = cluster.groups.get(0);
@@ -170,8 +170,9 @@ final class Simulation implements SimulatedSentinel.Observer {
   }
 
   /**
-   * Acts as the operator who reattaches a stock server that restarted Sentinels cannot recognize,
-   * because loading its AOF reset its replication ID.
+   * Simulates an operator who sends REPLICAOF to servers that the Sentinels no longer recognize.
+   * Redis gets a new replication ID when it loads its AOF, so a restarted Sentinel considers it
+   * unrelated.
    */
   private void adoptUnrecognized(Group group) {
     List<String> named =
