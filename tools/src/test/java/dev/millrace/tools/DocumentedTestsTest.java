@@ -29,7 +29,7 @@ class DocumentedTestsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"CONTRIBUTING.md", "docs/reliability.md"})
-  void shouldFindEveryTestThatAPageNames(String page) throws Exception {
+  void shouldFindEveryTestMentionedInTheDocs(String page) throws Exception {
     String text = Files.readString(ROOT.resolve(page));
     List<String> named = TEST_CLASS.matcher(text).results().map(m -> m.group()).distinct().toList();
     assertThat(named).isNotEmpty();

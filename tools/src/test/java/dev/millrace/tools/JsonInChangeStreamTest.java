@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class JsonInChangeStreamTest {
 
   @Test
-  void theSnapshotShouldGiveADocumentAsTextAndABloomFilterAsAPayload() {
+  void snapshotsShouldIncludeJsonDocumentsAndBloomFilters() {
     try (InProcessServer server =
         InProcessServer.start("--redis-version", "8.8", "--appendonly", "no")) {
       server.client().call("JSON.SET", "doc", "$", "[1]");

@@ -34,7 +34,7 @@ class QuickStartTest {
   }
 
   @Test
-  void everyCommandShouldPrintWhatItsCommentSays() throws Exception {
+  void everyCommandShouldPrintTheDocumentedOutput() throws Exception {
     Map<String, String> own =
         Map.of(
             "7001",

@@ -23,7 +23,7 @@ class VersionTest {
     "docs/java.md, <version>(.+)</version>",
     "docs/install.md, millrace:(\\d\\S+)"
   })
-  void theFirstVersionInEachFileShouldMatchTheServerVersion(String file, String version)
+  void pomAndDocsShouldMatchTheServerVersion(String file, String version)
       throws IOException {
     String text = Files.readString(Path.of("..", file));
 

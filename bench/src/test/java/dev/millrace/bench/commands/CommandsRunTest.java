@@ -43,7 +43,7 @@ class CommandsRunTest {
 
   @Test
   @Tag("server")
-  void everyCommandHasAWorkloadOrAReason() {
+  void everyCommandShouldBeBenchmarkedOrExplicitlyExcluded() {
     List<String> offered;
     try (LiveServer server = LiveServer.start()) {
       offered =
@@ -66,7 +66,7 @@ class CommandsRunTest {
   }
 
   @Test
-  void aTemplateExpandsRangesAndUsesOneKeyThroughoutARequest() throws IOException {
+  void aTemplateShouldExpandRangesAndKeyPlaceholders() throws IOException {
     Batch batch = new Template("HSET h:{k} 1..2*f#,x ;; ECHO 'a {k3}'").batch(1, 1);
     ByteArrayOutputStream sent = new ByteArrayOutputStream();
     batch.writeTo(sent);
@@ -81,7 +81,7 @@ class CommandsRunTest {
   @Test
   @Tag("server")
   @Tag("long")
-  void everyWorkloadRunsWithoutAnErrorOnMillraceAndOnAPeer(@TempDir Path directory) {
+  void everyWorkloadShouldRunWithoutErrors(@TempDir Path directory) {
     Path chart = directory.resolve("chart.svg");
 
     assertThat(run(SHORT + "--chart " + chart)).as("%s", progress).isZero();
@@ -94,7 +94,7 @@ class CommandsRunTest {
   @Test
   @Tag("server")
   @Tag("long")
-  void aRequestThatNoPeerKnowsFailsTheRun() {
+  void shouldFailIfNoComparedServerSupportsACommand() {
     assertThat(run(SHORT + "--contenders millrace,redis8 --only DELIFEQ"))
         .isEqualTo(ExitCode.SOFTWARE);
     assertThat(progress.toString()).contains("unknown command 'DELIFEQ'");
@@ -108,7 +108,7 @@ class CommandsRunTest {
     "--chart /missing/chart.svg, does not exist",
     "--contenders millrace, at least two servers"
   })
-  void senselessOptionsAreRefused(String arguments, String why) {
+  void shouldRejectInvalidOptions(String arguments, String why) {
     assertThat(run(arguments)).isEqualTo(ExitCode.USAGE);
     assertThat(progress.toString()).contains(why);
   }

@@ -23,14 +23,14 @@ class ComparisonTest {
   }
 
   @Test
-  void shouldInterpolateQuartilesBetweenValuesInAnyOrder() {
+  void shouldInterpolateQuartilesOfUnsortedValues() {
     assertThat(Quartiles.of(DoubleStream.of(7))).isEqualTo(new Quartiles(7, 7, 7));
     assertThat(Quartiles.of(DoubleStream.of(4, 1, 3, 2))).isEqualTo(new Quartiles(1.75, 2.5, 3.25));
     assertThat(Quartiles.of(DoubleStream.of(5, 1, 1000, 2, 3))).isEqualTo(new Quartiles(2, 3, 5));
   }
 
   @Test
-  void shouldCompareEachMetricWithTheBestPeerAndIgnoreNonPeers() {
+  void shouldCompareEachMetricWithTheBestCompetitor() {
     comparison.add(
         Map.of(
             "ours", sample(150, 4),
@@ -43,7 +43,7 @@ class ComparisonTest {
   }
 
   @Test
-  void shouldNotSwitchToAPeerThatWasLuckyInOneRound() {
+  void oneOutlierShouldNotChangeTheBestCompetitor() {
     for (double frugal : new double[] {50, 400, 50}) {
       comparison.add(
           Map.of("ours", sample(100, 1), "fast", sample(100, 1), "frugal", sample(frugal, 1)));

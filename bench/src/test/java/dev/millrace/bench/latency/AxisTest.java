@@ -15,13 +15,13 @@ class AxisTest {
   }
 
   @Test
-  void shouldPutEqualFactorsEquallyFarApartOnALogarithmicScale() {
+  void shouldPositionValuesOnLogAndLinearScales() {
     assertThat(Axis.logarithmic(10, 1000).height(100)).isCloseTo(0.5, within(1e-9));
     assertThat(Axis.linear(100).height(10)).isCloseTo(0.1, within(1e-9));
   }
 
   @Test
-  void shouldHaveAHeightEvenIfAllValuesAreEqual() {
+  void shouldHandleAnEmptyValueRange() {
     assertThat(Axis.linear(0).height(0)).isZero();
     assertThat(Axis.logarithmic(100, 100).height(100)).isZero();
     assertThat(Axis.logarithmic(0, 0).height(0)).isZero();

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class CpuQuotaTest {
   @Test
-  void shouldPreferTheVersion1HierarchyThatHasTheCpuController() {
+  void shouldPreferTheCgroupV1CpuController() {
     List<String> mounts =
         List.of(
             "cgroup2 /sys/fs/cgroup/unified cgroup2 rw 0 0",
@@ -28,13 +28,13 @@ class CpuQuotaTest {
 
   @ParameterizedTest
   @CsvSource({"/, /sys/fs/cgroup", "/user.slice/a:b.scope, /sys/fs/cgroup/user.slice"})
-  void shouldCreateASiblingInVersion2UnlessThisProcessIsInTheRoot(String own, Path expected) {
+  void shouldUseTheParentCgroupUnderCgroupV2(String own, Path expected) {
     assertThat(Parent.find(List.of("none /sys/fs/cgroup cgroup2 rw 0 0"), List.of("0::" + own)))
         .contains(new Parent(expected, Version.V2));
   }
 
   @Test
-  void shouldFindNothingWithoutAMountedHierarchy() {
+  void shouldFindNoParentWithoutACgroupMount() {
     assertThat(Parent.find(List.of("proc /proc proc rw 0 0"), List.of("0::/"))).isEmpty();
   }
 

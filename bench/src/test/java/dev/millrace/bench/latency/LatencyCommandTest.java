@@ -59,7 +59,7 @@ class LatencyCommandTest {
   }
 
   @Test
-  void shouldReportAndDrawEveryKindOfLoadBesideABusyLoop(@TempDir Path directory) {
+  void shouldReportAndChartEveryLoadLevel(@TempDir Path directory) {
     Path chart = directory.resolve("chart.svg");
     Path out = directory.resolve("tables.md");
 
@@ -79,7 +79,7 @@ class LatencyCommandTest {
   }
 
   @Test
-  void shouldCountAofRewritesAndTheirDiskWritesDuringAPeak() throws IOException {
+  void thePeakBenchmarkShouldCountAofRewrites() throws IOException {
     int status =
         run(PEAK + "--contenders millrace,redis7 --seconds 9 --all auto-aof-rewrite-min-size=1mb");
 
@@ -109,7 +109,7 @@ class LatencyCommandTest {
   }
 
   @Test
-  void shouldFailAPeakWithTooFewRewrites() {
+  void thePeakBenchmarkShouldFailWithTooFewRewrites() {
     int status = run(PEAK + "--contenders redis7 --seconds 0.1");
 
     assertThat(status).isEqualTo(ExitCode.SOFTWARE);

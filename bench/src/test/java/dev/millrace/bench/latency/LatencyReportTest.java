@@ -60,7 +60,7 @@ class LatencyReportTest {
   }
 
   @Test
-  void shouldListMediansAndRatiosToThePeerThatIsBestInEachFigure() {
+  void shouldListMediansAndRatiosToTheBestCompetitor() {
     assertThat(new LatencyTables(LINEUP, List.of(point("45%"))).markdown())
         .containsSubsequence(
             "| 45 %: 22,500/s | ours | 60 | 300 | 3,000 | 12.00 |\n",
@@ -81,7 +81,7 @@ class LatencyReportTest {
   }
 
   @Test
-  void shouldDrawEveryFigureOfEveryServerInTheOrderOfTheLoads() throws Exception {
+  void shouldChartAllMetricsSortedByLoad() throws Exception {
     Document chart = chart(point("45%"), point("idle"), point("1000"));
 
     assertThat(chart.getElementsByTagName("circle").getLength()).isEqualTo(4 * (3 * 2 + 3));

@@ -17,7 +17,7 @@ class LevelTest {
         "80% | 64000 | 80 %: 64,000/s",
         "2.5% | 2000 | 2.5 %: 2,000/s"
       })
-  void shouldScaleOnlyAPercentageByThePeersMaximum(String text, double perSecond, String title) {
+  void shouldParseAbsoluteAndPercentageLoadLevels(String text, double perSecond, String title) {
     Level level = Level.parse(text);
 
     assertThat(level.perSecond(80_000)).isEqualTo(perSecond);

@@ -65,7 +65,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldGiveEachServerOneTurnInAnOrderThatTheSeedDecides() throws Exception {
+  void shouldMeasureServersInSeededRandomOrder() throws Exception {
     assertThat(firstOfEachRound(1))
         .contains("ours", "peer")
         .isEqualTo(firstOfEachRound(1))
@@ -73,7 +73,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldRepeatATurnDuringWhichAnotherServerSavedOrBeganToSave() throws Exception {
+  void shouldRepeatAMeasurementIfAnotherServerSaves() throws Exception {
     Map<String, Sample> round =
         turns.play(
             List.of(ours),
@@ -92,7 +92,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldKeepATurnWithTheServersOwnSave() throws Exception {
+  void shouldKeepAMeasurementIfTheMeasuredServerSaves() throws Exception {
     turns.play(
         List.of(ours),
         server -> {

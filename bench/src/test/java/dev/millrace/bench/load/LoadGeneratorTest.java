@@ -36,7 +36,7 @@ class LoadGeneratorTest {
 
   @ParameterizedTest
   @EnumSource(Io.class)
-  void requestCountsShouldMatchTheServersForEveryWorkloadAndValueSize(Io io) throws Exception {
+  void requestCountsShouldMatchServerStatistics(Io io) throws Exception {
     try (MeasuredServer server = redis();
         PlainClient client = new PlainClient(server.port());
         LoadGenerator generator = new LoadGenerator("cc", io, false)) {
@@ -96,7 +96,7 @@ class LoadGeneratorTest {
 
   @ParameterizedTest
   @EnumSource(Io.class)
-  void shouldCountLatencyFromTheScheduleEvenIfARequestCouldNotBeSentInTime(Io io) throws Exception {
+  void shouldMeasureLatencyFromTheScheduledSendTime(Io io) throws Exception {
     try (MeasuredServer server = redis();
         PlainClient client = new PlainClient(server.port());
         LoadGenerator generator = new LoadGenerator("cc", io, false);
@@ -115,7 +115,7 @@ class LoadGeneratorTest {
   }
 
   @Test
-  void shouldCheckTheRepliesOfAnOpenLoopToo() throws Exception {
+  void shouldVerifyRepliesInOpenLoopMode() throws Exception {
     try (MeasuredServer server = redis();
         PlainClient client = new PlainClient(server.port());
         LoadGenerator generator = new LoadGenerator("cc", Io.IO_URING, false);
@@ -137,7 +137,7 @@ class LoadGeneratorTest {
   }
 
   @Test
-  void shouldFailAtAWrongValueAMissingKeyOrAnError() throws Exception {
+  void shouldFailOnAnyUnexpectedReply() throws Exception {
     try (MeasuredServer server = redis();
         PlainClient client = new PlainClient(server.port());
         LoadGenerator generator = new LoadGenerator("cc", Io.IO_URING, false)) {

@@ -18,7 +18,7 @@ class LoadTest {
   private static final long SEED = 4711;
 
   @Test
-  void shouldSendRedisBenchmarkRequestsWithFreshKeysInEachBatch() {
+  void shouldUseFreshKeysInEachBatch() {
     long[] next = {7};
     RequestBatch batch = new RequestBatch(Form.SET, 0, 2, "xxx", () -> next[0]++);
     assertThat(text(batch.drawn()))
@@ -87,7 +87,7 @@ class LoadTest {
   }
 
   @Test
-  void shouldDrawFewKeysOftenAndMostRarelyWithZipf() {
+  void shouldDrawKeysFromAZipfDistribution() {
     int[] drawn = draw(KeyDraw.zipf(1000, new SplittableRandom(SEED)), 1000);
     Arrays.sort(drawn);
     // The most frequent of 1000 keys has probability 1 / sum(n^-0.99) = 0.13. The second has about

@@ -12,7 +12,7 @@ class NumberedWritesTest {
   private static final int ACKNOWLEDGED = PIPELINES * NumberedWrites.PIPELINE;
 
   @Test
-  void shouldCountExactlyTheAcknowledgedWritesAfterAnyCrashPoint() {
+  void shouldCountLostWritesAtEveryCrashPoint() {
     NumberedWrites writes = new NumberedWrites(0, KEYS, 100);
     for (int i = 0; i < PIPELINES; i++) {
       writes.acknowledge(1000L * i);

@@ -87,7 +87,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldFastForwardAnOutageAndShowWhatALargeBacklogCosts() {
+  void shouldReportTheMemoryCostOfALargeBacklog() {
     String report =
         report(
             "outage --fast-forward --gigabytes 0.005 --undisturbed-seconds 0.5 --rate 20"
@@ -115,7 +115,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldCountTheWritesThatAKillLosesOnASlowVolume() {
+  void shouldCountWritesLostInACrashOnSlowDisks() {
     // Expect Redis to lose writes: while an fsync is running, it acknowledges commands before
     // writing them to the AOF.
     Map<String, Map<String, String>> table = run(SHORT_PEAK + " --volume-megabytes 1");
@@ -137,7 +137,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldFailIfAServerIsNotSlowed() {
+  void slowVolumeShouldFailIfNoFsyncIsDelayed() {
     List<String> unaffected = List.of("env", "-u", "LD_PRELOAD", "redis-server");
     assertThat(failure(new Contender("Unaffected", unaffected, List.of()), SHORT_PEAK))
         .contains("Unaffected: no fsync was delayed");
@@ -284,7 +284,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldShowHowMuchHistoryARetentionSizeHolds() {
+  void shouldMeasureRetainedAofHistory() {
     Map<String, Map<String, String>> table =
         run(
             "history --retention-megabytes 20 --dataset-megabytes 0.5 --rate 10000 --millrace"

@@ -15,7 +15,7 @@ class ThrottledLinkTest {
   private static final int BYTES = 500_000;
 
   @Test
-  void shouldForwardAllDataAtTheRateLimitAndCountServerDisconnects() throws IOException {
+  void shouldForwardAllDataAtTheRateLimit() throws IOException {
     try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         ThrottledLink link = new ThrottledLink(listener.getLocalPort(), 1_000_000);
         Socket client = new Socket(InetAddress.getLoopbackAddress(), link.port());

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ContenderTest {
   @Test
-  void shouldPutGivenDirectivesAfterTheCommonOnes() {
+  void perServerDirectivesShouldOverrideCommonOnes() {
     Contender given = Contender.given("No AOF=old/millrace server --appendonly no");
 
     assertThat(given.title()).isEqualTo("No AOF");
@@ -21,7 +21,7 @@ class ContenderTest {
   }
 
   @Test
-  void shouldNotSplitThePathOfAnExistingProgram(@TempDir Path directory) throws IOException {
+  void shouldAcceptAProgramPathWithSpaces(@TempDir Path directory) throws IOException {
     Path program = Files.createFile(directory.resolve("my server"));
 
     assertThat(Contender.given("Mine=" + program).program()).containsExactly(program.toString());

@@ -31,7 +31,7 @@ class WorkloadTest {
   }
 
   @Test
-  void shouldRunTheStandardSuiteUnlessAnOptionSelectsCombinations() {
+  void shouldRunTheStandardSuiteByDefault() {
     WorkloadOptions none = CommandLine.populateCommand(new WorkloadOptions(), "--keys", "10");
     WorkloadOptions some = CommandLine.populateCommand(new WorkloadOptions(), "--pipelines", "16");
 

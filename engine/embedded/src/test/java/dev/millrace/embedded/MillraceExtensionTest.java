@@ -87,7 +87,7 @@ class MillraceExtensionTest {
   }
 
   @Test
-  void shouldGiveOneServerToTheConstructorNestedClassesAndLifecycleMethods() {
+  void shouldShareOneServerWithinATestClass() {
     run(Outer.class);
 
     assertThat(USED).hasSize(4).containsOnly(USED.getFirst());
@@ -101,7 +101,7 @@ class MillraceExtensionTest {
   }
 
   @Test
-  void shouldKeepAServerFromTheAccessorUntilTheEndOfTheRun() {
+  void theServerMethodShouldShareOneServerAcrossClasses() {
     run(FirstByAccessor.class, SecondByAccessor.class);
 
     assertThat(USED).hasSize(2).containsOnly(USED.getFirst());

@@ -66,7 +66,7 @@ class MillraceTest {
   }
 
   @Test
-  void shouldLoadTheZstdLibraryInItsOwnClassLoader(@TempDir Path directory) {
+  void shouldLoadZstdInTheIsolatedClassLoader(@TempDir Path directory) {
     try (Millrace server =
             Millrace.in(directory)
                 .with("appendonly", "yes")
@@ -184,7 +184,7 @@ class MillraceTest {
   }
 
   @Test
-  void shouldRestoreTheContextClassLoaderAlsoAfterAFailedStart(Millrace other) {
+  void shouldRestoreTheContextClassLoaderAfterAFailedStart(Millrace other) {
     ClassLoader before = Thread.currentThread().getContextClassLoader();
 
     assertThatThrownBy(() -> Millrace.with("port", "" + other.port()).start())
@@ -201,7 +201,7 @@ class MillraceTest {
   }
 
   @Test
-  void shouldReportMissingJvmFlagsAndStartOnceTheyAreSet() throws Exception {
+  void shouldReportAllMissingJvmFlags() throws Exception {
     String complaint = run(List.of(), USAGE);
     assertThat(complaint).contains("Millrace needs these JVM flags");
     List<String> flags =

@@ -90,7 +90,7 @@ class ChartTest {
   }
 
   @Test
-  void theSameSourceShouldGiveTheSameArchive(@TempDir Path again) throws Exception {
+  void theChartArchiveShouldBeReproducible(@TempDir Path again) throws Exception {
     assertThat(pack(again)).isEqualTo(Files.readAllBytes(directory.resolve(CHART)));
   }
 
@@ -183,7 +183,7 @@ class ChartTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"nameOverride=millrace", "fullnameOverride=db-millrace"})
-  void anOverrideThatGivesTheDefaultNameShouldChangeNothing(String value) throws Exception {
+  void aNameOverrideEqualToTheDefaultShouldChangeNothing(String value) throws Exception {
     assertThat(render(value)).isEqualTo(render("mode=single"));
   }
 
@@ -217,7 +217,7 @@ class ChartTest {
         "global.defaultStorageClass=- | storageClassName: \"\"",
         "global.storageClass=fast,nodes.storage.className=own | storageClassName: \"own\""
       })
-  void globalValuesShouldApplyUnlessTheChartHasItsOwn(String values, String text) throws Exception {
+  void globalValuesShouldApplyUnlessOverridden(String values, String text) throws Exception {
     assertThat(render(values)).contains(text);
   }
 
@@ -230,7 +230,7 @@ class ChartTest {
 
   @ParameterizedTest
   @CsvSource({"1.26.0, 0", "1.27.1-eks, 3"})
-  void unreadyPodsShouldNotBlockADrainWhereKubernetesAllows(String version, int budgets)
+  void shouldAllowEvictingUnreadyPodsOnNewerKubernetes(String version, int budgets)
       throws Exception {
     String rendered =
         helm("mode=voters", "template", "db", "--kube-version", version).outputOfSuccess();
@@ -239,7 +239,7 @@ class ChartTest {
   }
 
   @Test
-  void aBackupShouldNameItsDeploymentIfItsImageKnowsTheOption() throws Exception {
+  void shouldPassTheDeploymentOptionToNewerBackupImages() throws Exception {
     String backup = "backup.url=s3://b/p";
     assertThat(render(backup)).contains("\"--deployment=shop/db-millrace\"");
     assertThat(render(backup + ",backup.deployment=eu/db")).contains("\"--deployment=eu/db\"");
@@ -252,7 +252,7 @@ class ChartTest {
   }
 
   @Test
-  void podsShouldFindEachOtherByNameInTheClustersDomain() throws Exception {
+  void podHostNamesShouldUseTheClusterDomain() throws Exception {
     assertThat(render("mode=voters,clusterDomain=example.test"))
         .contains(" db-millrace-voter-2.db-millrace-voter.shop.svc.example.test:26379\n")
         .contains(" db-millrace-node-2.db-millrace-node.shop.svc.example.test:6379\n")
@@ -260,7 +260,7 @@ class ChartTest {
   }
 
   @Test
-  void aChangedConfigurationShouldRestartOnlyThePodsThatReadIt() throws Exception {
+  void aConfigChangeShouldRestartOnlyAffectedPods() throws Exception {
     String checksum = "checksum/config: (.*)";
     List<String> changed = new ArrayList<>(all(checksum, render("mode=voters,nodes.config=hz 20")));
     changed.removeAll(all(checksum, render("mode=voters")));
@@ -275,7 +275,7 @@ class ChartTest {
   }
 
   @Test
-  void shouldUseTheMemberReadinessProbeIfTheImageSupportsIt() throws Exception {
+  void shouldChooseTheReadinessProbeByImageVersion() throws Exception {
     assertThat(render("mode=voters")).contains("/readyz?role=member");
     assertThat(render("mode=voters,image.tag=0.1.0")).doesNotContain("/readyz?role=member");
   }

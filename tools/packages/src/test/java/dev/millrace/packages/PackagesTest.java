@@ -130,7 +130,7 @@ class PackagesTest {
    * endpoint.
    */
   @Test
-  void archiveShouldReachABucket() throws Exception {
+  void archiveShouldConnectToS3() throws Exception {
     run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
     HttpServer store =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -234,7 +234,7 @@ class PackagesTest {
   }
 
   @Test
-  void debShouldHaveTheVersionOfItsProgram() throws Exception {
+  void debVersionShouldMatchTheServerVersion() throws Exception {
     String script =
         "install_deb; echo $(dpkg-query -Wf '${Version}' millrace), $(millrace --version).";
     assertThat(onDebian(script)).contains(Release.MILLRACE + ", " + Release.PRODUCT + ".");
@@ -285,7 +285,7 @@ class PackagesTest {
   }
 
   @Test
-  void debShouldLeaveTheAdministratorsFilesAndChoicesAlone() throws Exception {
+  void debShouldPreserveLocalFilesAndServiceState() throws Exception {
     String script =
         """
         install_deb; enabled millrace; ! enabled millrace-sentinel || exit 1
@@ -302,7 +302,7 @@ class PackagesTest {
 
   @ParameterizedTest
   @CsvSource({"enable, enabled", "disable, disabled"})
-  void upgradeFromTheFirstReleaseShouldKeepConfigDataAndServiceState(String choice, String state)
+  void debUpgradeShouldPreserveTheExistingSetup(String choice, String state)
       throws Exception {
     String script =
         """
@@ -350,7 +350,7 @@ class PackagesTest {
   }
 
   @Test
-  void imageShouldHaveItsFullNameForDockerAndForContainerd() throws Exception {
+  void imageShouldBeTaggedForDockerAndContainerd() throws Exception {
     assertThat(run("tar", "-xOf", made(".image.tar"), "./manifest.json"))
         .contains("\"RepoTags\":[\"millrace:");
     assertThat(run("tar", "-xOf", made(".image.tar"), "./index.json"))

@@ -124,7 +124,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void restoreShouldMarkAPossiblyCorruptCommandWithADoubtFile(@TempDir Path other)
+  void restoreShouldFlagAPossiblyCorruptCommand(@TempDir Path other)
       throws IOException {
     String last = segments().getLast();
     long command = startOf(last) + Files.size(log.resolve(last));
@@ -136,7 +136,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void inspectShouldShowFilesHistoryAndHowTheServerStopped() throws IOException {
+  void inspectShouldSummarizeTheAof() throws IOException {
     CommandLineRun run = CommandLineRun.of("aof", "inspect", data);
     assertThat(run.status()).isZero();
     String last = segments().getLast();
@@ -161,7 +161,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void verifyShouldReportTheFirstCorruptByteAndTruncateShouldRepairTheAof() throws Exception {
+  void truncateShouldRepairCorruptionFoundByVerify() throws Exception {
     String damaged =
         segments().stream()
             .filter(s -> startOf(s) > 0 && after(s))
@@ -212,7 +212,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void verifyShouldNotSuggestTruncatingForCorruptionBeforeTheBase() throws IOException {
+  void verifyShouldNotSuggestTruncatingBeforeTheSnapshot() throws IOException {
     flip(segments().getFirst(), 500);
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
     assertThat(run.status()).isEqualTo(1);
@@ -223,7 +223,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void verifyShouldDetectACorruptBaseWithAndWithoutTheLedger() throws IOException {
+  void verifyShouldDetectACorruptBaseSnapshot() throws IOException {
     flip(base(), 1000);
     CommandLineRun withLedger = CommandLineRun.of("aof", "verify", data);
     assertThat(withLedger.status()).isEqualTo(1);
@@ -253,7 +253,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void shouldReportATornTailAsANoteRatherThanAsCorruption() throws IOException {
+  void shouldNotReportATornTailAsCorruption() throws IOException {
     String last = segments().getLast();
     long end = startOf(last) + Files.size(log.resolve(last));
     append(last, "*3\r\n$3\r\nSET\r\n$1\r\nk");
@@ -286,7 +286,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void shouldListRolledBackWritesAndDumpThemByFilePath() throws IOException {
+  void shouldListAndDumpRolledBackWrites() throws IOException {
     String part = "*2\r\n$4\r\nINCR\r\n$4\r\nlost\r\n";
     String name = "cut-" + "a".repeat(40) + "-700-" + (700 + part.length()) + ".aof";
     Files.writeString(log.resolve(name), part, StandardCharsets.US_ASCII);
@@ -405,7 +405,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void truncateShouldRefuseALockedAofEvenIfItsProcessIsNotVisible() throws Exception {
+  void truncateShouldRespectTheAofLockFile() throws Exception {
     // The scan for processes using the AOF skips this JVM. Only the lock file reveals this server,
     // as if it ran in another container.
     try (LiveServer server = new LiveServer(data)) {
@@ -417,7 +417,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void truncateShouldRefuseAnOffsetBeforeTheBaseOrPastTheEnd() throws IOException {
+  void truncateShouldRejectOutOfRangeOffsets() throws IOException {
     List<String> before = segments();
     CommandLineRun early = CommandLineRun.of("aof", "truncate", data, baseOffset() - 1);
     assertThat(early.status()).isEqualTo(1);

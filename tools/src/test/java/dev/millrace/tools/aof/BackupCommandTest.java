@@ -43,7 +43,7 @@ class BackupCommandTest {
   }
 
   @Test
-  void shouldResumeWithAPartialResyncAndLoadAsADataDirectory() throws Exception {
+  void shouldResumeABackupWithAPartialResync() throws Exception {
     String expected;
     try (LiveServer server = new LiveServer(data, "--enable-debug-command", "yes")) {
       write(server.client(), 0, 1000);
@@ -59,7 +59,7 @@ class BackupCommandTest {
   }
 
   @Test
-  void shouldKeepTheOldBackupWhenTheServerHasAnUnrelatedHistory() throws Exception {
+  void shouldKeepTheOldBackupAfterAFullSync() throws Exception {
     int port;
     try (LiveServer server = new LiveServer(data)) {
       port = server.port();

@@ -27,7 +27,7 @@ class CompressedAofTest {
 
   @Test
   @Tag("long")
-  void toolsShouldReadACompressedSegmentAndReportACorruptFrame() throws Exception {
+  void toolsShouldReadAndVerifyCompressedSegments() throws Exception {
     Path file = data.resolve("appendonlydir").resolve(FIRST);
     write(file);
 

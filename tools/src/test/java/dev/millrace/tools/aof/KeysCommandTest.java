@@ -53,7 +53,7 @@ class KeysCommandTest {
   }
 
   @Test
-  void shouldSizeEveryTypeOfARunningServersBaseAndNameACorruptFile() throws Exception {
+  void shouldReportKeySizesForEveryType() throws Exception {
     try (InProcessServer server =
         InProcessServer.start(data, "--appendonly", "yes", "--redis-version", "8.8")) {
       fill(server.client());
@@ -78,7 +78,7 @@ class KeysCommandTest {
   }
 
   @Test
-  void anEmptyNameShouldBeQuotedInTablesOnly() {
+  void anEmptyKeyNameShouldBeQuotedOnlyInTables() {
     try (InProcessServer server = InProcessServer.start(data, "--appendonly", "yes")) {
       send(server.client(), "SET  v,SAVE");
       await()
@@ -93,7 +93,7 @@ class KeysCommandTest {
   @ParameterizedTest
   @EnumSource(LaterPeers.class)
   @Tag("long")
-  void shouldReadStockFilesWithTypesThatMillraceLacks(LaterPeers peer) {
+  void shouldReadStockRdbFilesWithUnsupportedTypes(LaterPeers peer) {
     Path file = data.resolve("dump.rdb");
     try (RealRedis stock = peer.startIn(data)) {
       fill(stock.client());

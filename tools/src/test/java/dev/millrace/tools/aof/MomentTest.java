@@ -33,7 +33,7 @@ class MomentTest {
         "1769880660",
         "1769880660999"
       })
-  void shouldIncludeTheWholeSecond(String typed) {
+  void shouldRoundUpToTheEndOfTheSecond(String typed) {
     assertThat(Moment.lastMillisOf(typed, NOW)).isEqualTo(SECOND + 999);
   }
 

@@ -148,7 +148,7 @@ class PastTest {
   }
 
   @Test
-  void shouldNotRestorePastACommandThatAServerWouldSkip() throws Exception {
+  void restoreShouldFailOnAnUnsupportedCommand() throws Exception {
     client.set("k", "old");
     client.waitAOF(1, 0, 5000);
     Path old = other.resolve("old");

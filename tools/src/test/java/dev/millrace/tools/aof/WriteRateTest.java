@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class WriteRateTest {
   @Test
-  void l7_daysOfWritesShouldFitOnAScreenAndStillShowAShortPeak() {
+  void l7_aMultiDayChartShouldStillShowShortPeaks() {
     long start = 1_700_000_000_000L;
     WriteRate rate = new WriteRate();
     for (long second = 0; second < 250_000; second++) {

@@ -86,7 +86,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldRefuseAChangedByteInAnyFile() throws IOException {
+  void shouldDetectACorruptByteInAnyFile() throws IOException {
     write("SET balance EUR-100");
     writer.cutAt(writer.received());
     write("SET other 1");
@@ -105,7 +105,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldReportASegmentThatIsInTheManifestButMissingFromTheCopy() throws IOException {
+  void shouldReportASegmentMissingFromACopiedBackup() throws IOException {
     write("SET a 1");
     Path copy = Files.createDirectories(root.resolve("copy").resolve("appendonlydir"));
     for (Path file : files(backup)) {
@@ -119,7 +119,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldRefuseArgumentsThatWouldHideOrPruneABackupByMistake() {
+  void shouldRejectMisleadingPathAndRetentionArguments() {
     assertThat(CommandLineRun.of("backup", "127.0.0.1:1", backup.resolve("appendonlydir")).err())
         .contains("name the directory above it");
     assertThat(CommandLineRun.of("backup", "127.0.0.1:1", backup, "--keep-for", "1M").err())
@@ -129,7 +129,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldRestoreOnlyToTimesCoveredByTimeMarks() throws IOException {
+  void shouldRestoreOnlyToTimesWithAKnownOffset() throws IOException {
     write("SET a 1");
     mark(900);
     write("PING");
@@ -150,7 +150,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldStoreUnknownCommandsAndNeverHalfATransaction() throws IOException {
+  void shouldStoreUnknownCommandsButNotPartialTransactions() throws IOException {
     write("SET a 1", "VFUTURE v 1");
     long end = writer.committed();
     write("MULTI", "SET b 1");
@@ -222,7 +222,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldLoadOnlyTheKeysThatAKeyDependsOn() throws IOException {
+  void aKeyRestoreShouldNotLoadUnrelatedKeys() throws IOException {
     write(
         "SADD a x",
         "RENAME a b",
@@ -245,7 +245,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldRestoreFilesCopiedInAnyOrderOrReportMissingData() throws IOException {
+  void copyingALiveBackupShouldNeverLoseDataSilently() throws IOException {
     List<Long> ends = new ArrayList<>(List.of(START));
     Map<Path, byte[]> finished = new HashMap<>();
     int restored = 0;

@@ -74,7 +74,7 @@ class BucketCommandsTest {
   }
 
   @Test
-  void shouldBackUpRestoreAKeyAndStartAReplicaWithoutAFullSync() throws Exception {
+  void backupAndRestoreCommandsShouldWorkOnABucket() throws Exception {
     try (LiveServer master = start("master")) {
       String address = "127.0.0.1:" + master.port();
       write(master, 0, 100);
@@ -108,7 +108,7 @@ class BucketCommandsTest {
   }
 
   @Test
-  void ifExistsShouldIgnoreAnEmptyPrefixButNotAStoreError() throws Exception {
+  void theIfExistsOptionShouldIgnoreOnlyAMissingBackup() throws Exception {
     Path data = root.resolve("data");
     assertThat(run("restore", BUCKET, data).err()).contains("contains no backup");
     assertThat(succeed("restore", BUCKET, data, "--if-exists")).contains("nothing was restored");
@@ -173,7 +173,7 @@ class BucketCommandsTest {
 
   @Test
   @Tag("long")
-  void shouldStandByUntilTheOtherWriterHasStopped() throws Exception {
+  void aStandbyBackupShouldWaitForTheActiveOne() throws Exception {
     try (LiveServer master = start("master")) {
       String address = "127.0.0.1:" + master.port();
       Runnable backup = () -> run("backup", address, BUCKET, "--upload-every", "1s");
@@ -242,7 +242,7 @@ class BucketCommandsTest {
    */
   @Test
   @Tag("long")
-  void shouldCopyAndContinueABackupThatHasALedger() throws Exception {
+  void shouldCopyAndContinueAnOldFormatBackup() throws Exception {
     try (LiveServer master = start("master")) {
       write(master, 0, 100);
       try (LiveServer replica = start("old", "--replicaof", "127.0.0.1", "" + master.port())) {

@@ -96,7 +96,7 @@ class BucketEndToEndTest {
   }
 
   @Test
-  void aBackupShouldSurviveAnOutageOfTheStoreAndReportIt() throws Exception {
+  void aBackupShouldSurviveAnS3Outage() throws Exception {
     LiveServer master = server("master");
     write(master, 2_000);
     Writer writer = writer(master);
@@ -125,7 +125,7 @@ class BucketEndToEndTest {
   }
 
   @Test
-  void aKilledWriterShouldLeaveARestorableBackupThatTheNextOneContinues() throws Exception {
+  void aBackupShouldResumeAfterACrash() throws Exception {
     LiveServer master = server("master");
     SteadyWriter load = own(SteadyWriter.start(master.port(), "counter", 500));
     for (int round = 0; round < 3; round++) {
@@ -146,7 +146,7 @@ class BucketEndToEndTest {
   }
 
   @Test
-  void aStandbyShouldSurviveAnOutageAndFenceAFrozenWriter() throws Exception {
+  void aStandbyShouldFenceAFrozenBackupProcess() throws Exception {
     LiveServer master = server("master");
     Writer first = writer(master);
     awaitStored();
@@ -174,7 +174,7 @@ class BucketEndToEndTest {
   }
 
   @Test
-  void aReplicaShouldStartFromTheBucketUnderWritesWithoutAFullSync() throws Exception {
+  void aReplicaSeededFromS3ShouldAvoidAFullSync() throws Exception {
     LiveServer master = server("master");
     write(master, 30_000);
     SteadyWriter load = own(SteadyWriter.start(master.port(), "counter", 500));
@@ -232,7 +232,7 @@ class BucketEndToEndTest {
    * support.
    */
   @Test
-  void aDirectoryOfAnEarlierReleaseShouldBeCopiedIntoABucket() throws IOException {
+  void shouldCopyAnOldBackupDirectoryIntoABucket() throws IOException {
     Path release = Path.of("src/test/resources/backup-0.1.0");
     succeed("backup", "copy", release.resolve("backup"), bucket);
 

@@ -46,14 +46,14 @@ class BucketFaultsTest {
 
   @ParameterizedTest
   @MethodSource("firstSeed")
-  void shouldRestoreEveryListedSecondWhereverAWriterIsKilled(long seed) throws IOException {
+  void shouldStayRestorableAfterACrashAtAnyPoint(long seed) throws IOException {
     run(seed);
   }
 
   @Tag("long")
   @ParameterizedTest
   @MethodSource("manySeeds")
-  void shouldRestoreEveryListedSecondWithManySeeds(long seed) throws IOException {
+  void shouldStayRestorableWithManySeeds(long seed) throws IOException {
     run(seed);
   }
 

@@ -97,7 +97,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldNameAnObjectThatIsChangedTruncatedOrReplaced() throws IOException {
+  void shouldNameTheCorruptObjectInTheError() throws IOException {
     MemoryStore intact = running();
     List<String> names = dataObjects(intact);
     for (String name : Stream.concat(names.stream(), Stream.of("catalog")).toList()) {
@@ -115,7 +115,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldStartANewBranchWhenAnObjectIsLost() throws IOException {
+  void shouldStartANewBackupHistoryAfterObjectLoss() throws IOException {
     MemoryStore store = running();
     store.delete(dataObjects(store).get(1));
     try (SteppedBackup next = new SteppedBackup(master, store, root, 2)) {
@@ -129,7 +129,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void aKeyRestoreShouldFetchOnlyTheNearestBaseAndTheNeededStream() throws IOException {
+  void aKeyRestoreShouldDownloadOnlyNeededObjects() throws IOException {
     long wanted = 0;
     try (SteppedBackup backup = new SteppedBackup(master, bucket, root, 1)) {
       for (int base = 0; base < 3; base++) {
@@ -265,7 +265,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldRequireSingleWriterForAStoreWithoutConditionalWrites() throws IOException {
+  void shouldRequireTheSingleWriterOptionWithoutConditionalWrites() throws IOException {
     Path directory = directoryBackup();
     bucket.ignoringConditions();
 
@@ -309,7 +309,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldPrintThatTheBackupIsNotOkWhenTheStoreRefuses() throws IOException {
+  void statusShouldFailOnAnObjectStoreError() throws IOException {
     bucket.before((_, _) -> {
       throw new StoreException(StoreException.Kind.PERMANENT, "injected");
     });
@@ -319,7 +319,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldSuggestDeleteAfterWhenAnObjectIsDeletedDuringARestore() throws IOException {
+  void shouldExplainAnObjectDeletedDuringARestore() throws IOException {
     MemoryStore store = running();
     try (BackupReader reader = BackupReader.of(store, root)) {
       Timeline timeline = reader.location().timeline();

@@ -79,7 +79,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldUploadOneTailPerPeriodAndNeverListOnATimer() throws IOException {
+  void shouldUploadOncePerIntervalWithoutListing() throws IOException {
     List<Call> calls = new ArrayList<>();
     client.before((call, _) -> calls.add(call));
     for (int second = 0; second < 120; second++) {
@@ -95,7 +95,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldMergeTailsAfterAnHourAndDeleteThemAfterTheGracePeriod() throws IOException {
+  void shouldMergeIncrementalUploadsAfterAnHour() throws IOException {
     master.skip(BranchWriter.SEGMENT_AGE.toSeconds());
     follow(backup, 1);
     List<String> merged = names("/tail-");
@@ -125,7 +125,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldFenceAReplacedWriterEvenAfterItsObjectsWerePruned() throws IOException {
+  void shouldFenceAReplacedWriterEvenAfterPruning() throws IOException {
     try (SteppedBackup second = new SteppedBackup(master, bucket, work, 2)) {
       follow(second, 3);
       second.takeBase();
@@ -146,7 +146,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldDetectATakeoverWithinAMinuteEvenIfUploadsSucceed() throws IOException {
+  void shouldDetectATakeoverWithinAMinute() throws IOException {
     new SteppedBackup(master, bucket, work, 2).close();
     assertThatThrownBy(() -> follow(backup, 60)).hasMessageContaining("has taken over");
   }
@@ -201,7 +201,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldDisconnectWhenTheSpoolIsFullAndResumeByOffset() throws IOException {
+  void shouldResumeAfterTheUploadBufferFills() throws IOException {
     fillSpool();
     backup.disconnect();
     master.tick(5);
@@ -214,7 +214,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldReportAGapIfTheMasterPrunedItsStreamDuringTheOutage() throws IOException {
+  void shouldReportAGapWhenAnOutageExceedsRetention() throws IOException {
     fillSpool();
     backup.disconnect();
     for (int second = 0; second < 10; second++) {
@@ -249,7 +249,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldDeleteThePartsOfABaseThatWasNeverCompleted() throws IOException {
+  void shouldDeleteAnIncompleteSnapshotUpload() throws IOException {
     List<String> before = names("/base-");
     assertThatThrownBy(
             () -> {
@@ -286,7 +286,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldNotDeleteObjectsAsOrphansWhenTheCatalogIsMissing() throws IOException {
+  void shouldDeleteNothingWhenTheCatalogIsMissing() throws IOException {
     bucket.delete("catalog");
     assertThatThrownBy(() -> follow(backup, 60)).hasMessageContaining("catalog was deleted");
     List<String> left = names("");
@@ -298,7 +298,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldLeaveOtherObjectsUnderItsPrefixAlone() throws IOException {
+  void shouldNotDeleteUnrelatedObjects() throws IOException {
     List<String> others = List.of("notes.txt", "other/1-0123456789abcdef/base-0-1.0.zst");
     for (String name : others) {
       bucket.put(name, new byte[1], ObjectStore.Condition.NONE);
@@ -310,7 +310,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldShareObjectsWithTheBranchThatItDivergedFrom() throws IOException {
+  void divergedBackupHistoriesShouldShareObjects() throws IOException {
     backup.disconnect();
     master.failOver(3);
     follow(backup, 4);

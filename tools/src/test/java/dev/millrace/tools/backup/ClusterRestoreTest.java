@@ -136,7 +136,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldTakeASlotFromItsOwnerAtEverySecondOfAnImport() throws IOException {
+  void shouldRestoreAMigratingSlotFromTheOwningShard() throws IOException {
     beginImport();
     source.at(11, "DEL|{t}a");
     target.at(12, "DEL|{t}a");
@@ -175,7 +175,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldExcludeImportCopiesAndMarkerKeysFromRestoredDirectories() throws IOException {
+  void restoredDirectoriesShouldExcludeUnfinishedImports() throws IOException {
     beginImport();
     source.at(11, "DEL|{t}a");
     target.at(11, "SET|own|1");
@@ -200,7 +200,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldIgnoreCopiesMarkedInABaseEvenIfTheOwnersSlotIsEmpty() throws IOException {
+  void shouldIgnoreUnfinishedImportsInABaseSnapshot() throws IOException {
     int last = SLOT + 1;
     target.baseKeys =
         "\0"
@@ -216,7 +216,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldIgnoreImportedKeysAfterFlushallDeletedTheMarkers() throws IOException {
+  void shouldIgnoreUnfinishedImportsAfterFlushall() throws IOException {
     beginImport();
     source.at(11, "DEL|{t}a");
     target.at(11, "FLUSHALL", "MULTI", "PING|millrace:migration in", "SET|{t}a|old", "EXEC");
@@ -226,7 +226,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldIgnoreAStaleSourceButFailIfItWroteAfterTheHandoff() throws IOException {
+  void shouldFailIfTheOldSlotOwnerKeptWriting() throws IOException {
     beginImport();
     target.at(12, TAKES_OVER);
     target.at(13, "DEL|{t}a");
@@ -239,7 +239,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldFailIfClockSkewPutsTheHandoffBeforeTheLastCopiedWrite() throws IOException {
+  void shouldFailIfClockSkewMakesSlotOwnershipAmbiguous() throws IOException {
     beginImport();
     source.at(11, "SET|{t}a|new", MARKS);
     source.at(12, "UNLINK|{t}a|{t}b", DISCARDS);
@@ -252,7 +252,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldFailIfOneShardBackupEndsBeforeAMigrationAndOneAfter() throws IOException {
+  void shouldFailIfOneShardBackupMissesAMigration() throws IOException {
     beginImport();
     target.seconds = 5;
     source.at(20, MARKS, "UNLINK|{t}a|{t}b", DISCARDS);
@@ -280,7 +280,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldPreferTheSourceWhenMigrateLeftAKeyOnBothShards() throws IOException {
+  void shouldRestoreDuplicateKeysFromTheMigrationSource() throws IOException {
     source.at(1, "SET|{t}a|1", "SET|{t}b|1");
     target.at(10, arrives("{t}a"));
     source.at(10, leaves("{t}a"));
@@ -297,7 +297,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldFailIfClockSkewPutsAMigratedKeyOnNeitherShard() throws IOException {
+  void shouldFailIfClockSkewHidesAMigratedKey() throws IOException {
     source.at(1, "SET|{t}a|1");
     source.at(10, leaves("{t}a"));
     target.at(11, arrives("{t}a"));
@@ -343,7 +343,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldSkipAShardThatWasEmptyWhenItLeftTheCluster() throws IOException {
+  void shouldSkipAnEmptyRemovedShard() throws IOException {
     source.at(5, "DEL|elsewhere");
     loseSourceAt(10);
 

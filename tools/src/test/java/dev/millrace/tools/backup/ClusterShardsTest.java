@@ -37,7 +37,7 @@ class ClusterShardsTest {
   }
 
   @Test
-  void aDrainedShardIsNotLostAndStaysGoneWhenItsNodeIsPromotedElsewhere() throws IOException {
+  void aDrainedShardShouldNotCountAsLost() throws IOException {
     ClusterShards shards = ofTwoShards();
     shards.update(List.of(replica("a", "b"), master("b")), 2000);
 
@@ -46,14 +46,14 @@ class ClusterShardsTest {
   }
 
   @Test
-  void aShardThatIsForgottenWithItsSlotsIsLost() throws IOException {
+  void aShardRemovedWithoutDrainingShouldCountAsLost() throws IOException {
     ofTwoShards().update(List.of(master("b")), 2000);
 
     assertThat(lost()).containsExactly("shard-aaaaaaaa");
   }
 
   @Test
-  void aShardThatLostItsSlotsUnobservedIsLostUntilTheOperatorSettlesIt() throws IOException {
+  void anUnobservedShardDrainShouldNeedOperatorConfirmation() throws IOException {
     ofTwoShards().update(List.of(replica("a", "b"), master("b")), 100_000);
     assertThat(lost()).containsExactly("shard-aaaaaaaa");
 
@@ -63,7 +63,7 @@ class ClusterShardsTest {
   }
 
   @Test
-  void aClusterOfNewNodesIsAReplacementAndNoLoss() throws IOException {
+  void replacingTheWholeClusterShouldReportNoLostShards() throws IOException {
     ofTwoShards().update(List.of(master("c")), 100_000);
 
     assertThat(lost()).isEmpty();

@@ -21,7 +21,7 @@ class CompressedLinkBackupTest {
   @TempDir Path root;
 
   @Test
-  void aBackupOverACompressedLinkIsResumedAndRestored() throws Exception {
+  void shouldResumeABackupOverACompressedLink() throws Exception {
     Path backup = root.resolve("backup");
     Path data = Files.createDirectory(root.resolve("node"));
     try (LiveServer master =

@@ -70,7 +70,7 @@ class LostShardRunbookTest {
   }
 
   @Test
-  void theRunbookBringsEveryKeyBack() throws Exception {
+  void theRunbookShouldRestoreEveryKey() throws Exception {
     List<String> addresses = new ArrayList<>();
     for (String name : List.of("a", "b", "c")) {
       addresses.add(start(root.resolve(name), List.of("--cluster-enabled", "yes")));

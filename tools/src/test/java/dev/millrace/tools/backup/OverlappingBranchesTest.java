@@ -57,7 +57,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void shouldUseTheOldBranchForTimesBeforeARestartFromAnOlderCopy(
+  void shouldUseTheOldHistoryBeforeAMasterRollback(
       boolean inBucket, boolean fullSync) throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
@@ -82,7 +82,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void shouldUseTheNewBranchStartingAtThePromotedMastersFirstWrite(boolean inBucket)
+  void shouldSwitchHistoriesAtTheNewMastersFirstWrite(boolean inBucket)
       throws IOException {
     try (SteppedBackup backup = diverged(inBucket, false);
         BranchWriter writer = backup.target.append(master.id())) {

@@ -82,7 +82,7 @@ class OwnershipTest {
   }
 
   @Test
-  void anotherDeploymentIsRefusedByNameUntilTheOperatorConsents() throws Exception {
+  void shouldRejectAnotherDeploymentWithoutTheReplaceOption() throws Exception {
     try (LiveServer production = start("production");
         LiveServer staging = start("staging")) {
       accepted(production);
@@ -101,7 +101,7 @@ class OwnershipTest {
   }
 
   @Test
-  void anEmptyRestartIsANewBranchThatNamesTheDataItReplaced() throws Exception {
+  void oldDataShouldStayRestorableAfterAnEmptyRestart() throws Exception {
     String port;
     try (LiveServer before = start("before")) {
       port = Integer.toString(before.port());
@@ -116,7 +116,7 @@ class OwnershipTest {
   }
 
   @Test
-  void aServerAtANewAddressContinuesByItsHistoryOrItsName() throws Exception {
+  void shouldContinueABackupAfterAnAddressChange() throws Exception {
     for (int move = 0; move < 2; move++) {
       try (LiveServer server = start("moving")) {
         assertThat(accepted(server, "--deployment=" + (move == 0 ? "" : "prod")))
@@ -131,7 +131,7 @@ class OwnershipTest {
   }
 
   @Test
-  void aBackupOfRelease020IsContinuedAndAStrangerCannotKeepItsServerOut() throws Exception {
+  void theOriginalServerShouldReclaimAnOldOwnerlessBackup() throws Exception {
     Path fixture = Path.of("src/test/resources/backup-0.2.0");
     copy(fixture.resolve("server"), root.resolve("production"));
     copy(fixture.resolve(inBucket ? "bucket" : "directory"), inBucket ? null : Path.of(where()));
@@ -165,7 +165,7 @@ class OwnershipTest {
   }
 
   @Test
-  void statusIsNotOkIfTheListingShowsABaseThatCannotBeRead() throws Exception {
+  void statusShouldReportAnUnreadableBaseSnapshot() throws Exception {
     try (LiveServer server = start("server")) {
       accepted(server);
     }
@@ -182,7 +182,7 @@ class OwnershipTest {
   }
 
   @Test
-  void aNameHoldsBeforeTheFirstBaseIsComplete() throws Exception {
+  void shouldEnforceOwnershipBeforeTheFirstSnapshotCompletes() throws Exception {
     try (LiveServer server = start("server")) {
       server.client().aclSetUser("default", "-psync");
       assertThat(backUp(server, "--deployment", "prod").err()).contains("NOPERM");
@@ -191,7 +191,7 @@ class OwnershipTest {
   }
 
   @Test
-  void aRestoreIntoAServerFailsForOmittedFunctionsUnlessOnlyKeysWereAskedFor() throws Exception {
+  void aFullRestoreShouldReportOmittedFunctionLibraries() throws Exception {
     try (LiveServer server = start("server")) {
       server.client().functionLoad("#!lua name=l\nredis.register_function('f', function() end)");
       accepted(server);

@@ -301,7 +301,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void aMovedReplicaShouldReplyTryagainUntilSyncedWithItsNewShard() throws Exception {
+  void aReassignedReplicaShouldReplyTryagainUntilSynced() throws Exception {
     LiveServer replica = replicaOf(second);
     send(second, "RPUSH", "{a}", "old");
     send(first, "SET", "{b}", "new");
@@ -356,7 +356,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void theExampleConsumerShouldSurviveMigrationsFailoverAndShardRemoval() throws Exception {
+  void theExampleConsumerShouldSurviveTopologyChanges() throws Exception {
     LiveServer replica = replicaOf(second);
     LiveServer copy = start();
     Process consumer = consumer(copy);
@@ -399,7 +399,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void shouldRestoreToTimesDuringAtomicAndKeyByKeyMigrations() throws Exception {
+  void shouldRestoreToPointsDuringSlotMigrations() throws Exception {
     LiveServer replica = stalledReplicaOf(second);
     Path backup = root.resolve("backup");
     Map<Long, Map<String, String>> moments = new TreeMap<>();

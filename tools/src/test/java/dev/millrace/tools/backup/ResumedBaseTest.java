@@ -111,7 +111,7 @@ class ResumedBaseTest {
   }
 
   @Test
-  void theNextRunResumesTheBaseInADirectory() throws Exception {
+  void theNextRunShouldResumeAPartialSnapshot() throws Exception {
     link.failAfter(BASE_BYTES / 2);
     assertThat(backUp("directory", "--compress").status()).isNotZero();
     master.client().set("after", "the break");
@@ -124,7 +124,7 @@ class ResumedBaseTest {
   }
 
   @Test
-  void aPartThatTheMasterNoLongerHasDoesNotEndTheNextRunAtItsFirstBreak() throws Exception {
+  void aStalePartialSnapshotShouldNotPreventResuming() throws Exception {
     Path backup = Files.createDirectory(root.resolve("backup"));
     Files.write(
         backup.resolve("temp-partial-" + "a".repeat(40) + "-7-999999-00000000.rdb"),
@@ -146,7 +146,7 @@ class ResumedBaseTest {
   @ParameterizedTest
   @Tag("long")
   @ValueSource(strings = {"directory", "bucket"})
-  void aLaterBaseIsResumedToo(String kind) throws Exception {
+  void shouldResumePeriodicSnapshotsAfterADisconnect(String kind) throws Exception {
     assertThat(backUp(kind).status()).isZero();
     master.client().set("after", "the first base");
     long dueMillis = System.currentTimeMillis() + 2000;

@@ -67,7 +67,7 @@ class SlowStoreTest {
   }
 
   @Test
-  void eachBaseCostsAMillraceMasterOneTransfer() throws Exception {
+  void slowUploadsShouldNotCauseExtraFullSyncs() throws Exception {
     try (LiveServer master = new LiveServer(root)) {
       fill(master.client());
       assertThat(backUp(master.port(), "--s3-timeout", "4")).doesNotContain("retrying");
@@ -80,7 +80,7 @@ class SlowStoreTest {
   }
 
   @Test
-  void aStockMasterThatEndsADisklessSyncIsAskedForAFile() throws Exception {
+  void shouldFallBackToDiskBasedSyncWhenRedisDisconnects() throws Exception {
     int port = ServerProcess.freePort();
     ProcessBuilder redis =
         new ProcessBuilder(

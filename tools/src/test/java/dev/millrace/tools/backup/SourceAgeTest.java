@@ -17,7 +17,7 @@ class SourceAgeTest {
   }
 
   @Test
-  void aStaleSourceIsReportedOnceWithItsAgeAndAgainWhenItHasCaughtUp() throws IOException {
+  void shouldReportEachChangeInStalenessOnce() throws IOException {
     age.note(new InfoText("role:master"));
     note(0, 700);
     assertThat(reported).isEmpty();

@@ -113,7 +113,7 @@ class TopCommandTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1_000_000, 1_000_000_000})
-  void onZipfWritesTheTopTwentyShouldBeRightAndEveryFigureWithinItsBound(int keys)
+  void shouldFindTheTopKeysOfAZipfWorkload(int keys)
       throws IOException {
     Map<String, Long> writes = new HashMap<>();
     Map<String, Long> bytes = new HashMap<>();
@@ -148,14 +148,14 @@ class TopCommandTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4, 5, 10, 5000, 15_000, 100_000_000})
-  void onUniformWritesNoKeyShouldStandOut(int keys) throws IOException {
+  void shouldReportNoHotKeyForUniformWrites(int keys) throws IOException {
     backUp(60_000, _ -> "SET k:" + random.nextInt(keys) + " v");
     assertThat(run().out()).contains("writes: no key stands out", "bytes: no key stands out");
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 4})
-  void aDominantKeyShouldStandOutAmongFew(int keys) throws IOException {
+  void shouldReportAHotKeyInASmallKeyspace(int keys) throws IOException {
     backUp(100, i -> "DEL k:" + (i < 60 ? 0 : i % keys));
     assertThat(run().out()).contains("Keys by writes\n", "Keys by bytes\n");
   }
@@ -168,7 +168,7 @@ class TopCommandTest {
   }
 
   @Test
-  void prefixesShouldBeFoundWhetherIdsAreNumbersOrWords() throws IOException {
+  void shouldGroupKeysByNamePattern() throws IOException {
     List<String> patterns =
         List.of("session:*", "user:*:cart", "user:*:name", "v2:{*}:x", "job_*", "*:profile");
     backUp(
@@ -183,7 +183,7 @@ class TopCommandTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 9, 26})
-  void l7_namesWithoutAStructureShouldEachCountOnceInBoundedMemory(int letters) {
+  void l7_shouldCountRandomKeyNamesInBoundedMemory(int letters) {
     KeyPrefixes prefixes = new KeyPrefixes(1);
     try (Region name = new Region(64)) {
       for (int i = 0; i < 200_000; i++) {
@@ -203,7 +203,7 @@ class TopCommandTest {
   }
 
   @Test
-  void aWriteShouldCountForTheKeysThatItChanges() throws IOException {
+  void shouldAttributeWritesToTheModifiedKeys() throws IOException {
     backUp(
         "PING,MULTI,MSET small 1 big " + "v".repeat(999) + ",SUNIONSTORE to from,EXEC,PUBLISH c m",
         "JSON.SET doc $ 1,BF.ADD bf x,TS.ADD ts 1 1,SORT from STORE to,DEL id:\377\033");
@@ -217,7 +217,7 @@ class TopCommandTest {
   }
 
   @Test
-  void aPeriodShouldIncludeBothItsSecondsAndKnowItsDatabase() throws IOException {
+  void shouldFilterByAnInclusiveTimeRange() throws IOException {
     backUp("DEL a", "DEL a,SELECT 5", "DEL a,DEL a", "DEL b");
 
     JSONObject result = top("--from", at(2), "--to", at(3));
@@ -237,14 +237,14 @@ class TopCommandTest {
   }
 
   @Test
-  void writesAtUnknownTimesShouldNotBeGivenOne() throws IOException {
+  void shouldNotGuessMissingWriteTimestamps() throws IOException {
     backUp("DEL a", "SET untimed 1", "DEL a");
     assertThat(run().out()).contains("times of 2 writes are not known");
     assertFails("are not known", "--to", at(2));
   }
 
   @Test
-  void aCorruptOrMissingSegmentShouldBeNamedAndGiveNoResult() throws IOException {
+  void shouldFailOnACorruptOrMissingSegment() throws IOException {
     backUp("DEL a", "DEL b", "DEL c");
     String name = new SegmentName(21).fileName();
     Path file = Files.write(root.resolve("appendonlydir").resolve(name), encode("DEL x"));
@@ -269,7 +269,7 @@ class TopCommandTest {
   }
 
   @Test
-  void aServersMissingFirstSegmentShouldGiveNoResult() throws IOException {
+  void shouldFailIfTheFirstAofSegmentIsMissing() throws IOException {
     String name = new SegmentName(0).fileName();
     Files.delete(writeAof("DEL a", "DEL b", "DEL c").resolve(name));
     assertFails(name, "--to-offset", 40);
@@ -277,13 +277,13 @@ class TopCommandTest {
   }
 
   @Test
-  void aServersPossiblyCorruptCommandShouldBeNoted() throws IOException {
+  void shouldWarnAboutAPossiblyCorruptCommand() throws IOException {
     writeAof("SET a " + "\0".repeat(10_000));
     assertThat(run().out()).containsOnlyOnce("a power cut may have corrupted");
   }
 
   @Test
-  void theShardsOfAClusterShouldAddUp() throws IOException {
+  void shouldSumWritesAcrossShards() throws IOException {
     List<ShardList.Shard> shards = new ArrayList<>();
     for (String name : List.of("shard-a", "shard-b")) {
       backUp(root.resolve(name), List.of(List.of("DEL k:" + name)));
@@ -297,7 +297,7 @@ class TopCommandTest {
   }
 
   @Test
-  void whatABranchRepeatsAfterAFailoverShouldCountOnce() throws IOException {
+  void shouldNotCountWritesTwiceAfterAFailover() throws IOException {
     ModelMaster master = new ModelMaster();
     try (SteppedBackup backup = new SteppedBackup(master, root)) {
       backup.step();

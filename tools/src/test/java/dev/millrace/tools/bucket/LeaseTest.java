@@ -33,7 +33,7 @@ class LeaseTest {
   }
 
   @Test
-  void shouldAcquireOnlyAnExpiredLeaseAndFenceTheOldHolder() throws IOException {
+  void shouldTakeOverOnlyAnExpiredLease() throws IOException {
     Lease first = holder(Duration.ZERO);
     assertThat(second.tryAcquire()).isEqualTo(Outcome.HELD);
     now = now.plusSeconds(40);
@@ -49,7 +49,7 @@ class LeaseTest {
   }
 
   @Test
-  void shouldWaitOneTermForACrashedHolderWhoseClockWasAhead() throws IOException {
+  void aLeaseShouldExpireOnTimeDespiteClockSkew() throws IOException {
     holder(Duration.ofDays(1));
     assertThat(second.tryAcquire()).isEqualTo(Outcome.HELD);
     now = now.plus(TERM);
@@ -57,7 +57,7 @@ class LeaseTest {
   }
 
   @Test
-  void shouldNotWaitAfterARelease() throws IOException {
+  void shouldAcquireAReleasedLeaseImmediately() throws IOException {
     holder(Duration.ofDays(1)).release();
     assertThat(second.tryAcquire()).isEqualTo(Outcome.ACQUIRED);
   }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the generation of plans for {@link CombinationsTest}. */
 class PlanTest {
   @Test
-  void shouldCoverEveryPairThatTheManualAllows() {
+  void theDefaultSeedsShouldGivePairwiseCoverage() {
     Set<Feature> all = EnumSet.allOf(Feature.class);
     Set<Set<Enum<?>>> allowed = new HashSet<>();
     for (Kind kind : Kind.values()) {

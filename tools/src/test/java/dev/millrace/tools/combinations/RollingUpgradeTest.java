@@ -38,7 +38,7 @@ class RollingUpgradeTest {
   @ParameterizedTest
   @EnumSource(names = {"SENTINEL", "CLUSTER", "VOTERS"})
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void shouldLoseNoAcknowledgedWriteInEitherDirection(Kind kind) throws Exception {
+  void upgradeAndDowngradeShouldLoseNoAcknowledgedWrite(Kind kind) throws Exception {
     Plan plan = new Plan(0, kind, Set.of(Feature.ACL_USERS, Feature.CONSUMER), List.of());
     try (Site site = new Site(plan, new Jvm(), root);
         LiveServer scratch =

@@ -22,7 +22,7 @@ class ClusterDemoCommandTest {
   }
 
   @Test
-  void noConfirmedDepositShouldBeLostWhileSlotsMoveAndAMasterDies(@TempDir Path parent) {
+  void theDemoShouldLoseNoReplicatedWrite(@TempDir Path parent) {
     CommandLineRun run =
         CommandLineRun.of(
             "cluster-demo",

@@ -14,7 +14,7 @@ class ProcessorsTest {
   }
 
   @Test
-  void shouldAssignTheLastCoreToTheReplicaAndTheRestToTheMaster() {
+  void shouldReserveTheLastCoreForTheReplica() {
     Processors four = new Processors(List.of(0, 1, 4, 6));
     assertThat(four.ofReplica()).endsWith("6");
     assertThat(four.ofMaster()).endsWith("0,1,4");

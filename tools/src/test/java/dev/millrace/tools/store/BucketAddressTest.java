@@ -19,13 +19,13 @@ class BucketAddressTest {
     "s3:///backups/a, a/",
     "' s3://backups/a b ', a b/"
   })
-  void spellingsOfAnAddressShouldBeEqual(String text, String prefix) throws IOException {
+  void shouldNormalizeEquivalentS3Urls(String text, String prefix) throws IOException {
     assertThat(BucketAddress.parse(text)).contains(new BucketAddress("backups", prefix));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"/backup", "backup", "./s3://b", "s3", "backup-18:30/a", ""})
-  void aPathShouldNotBeAnAddress(String text) throws IOException {
+  void shouldNotParseALocalPathAsAnS3Url(String text) throws IOException {
     assertThat(BucketAddress.parse(text)).isEmpty();
   }
 

@@ -71,7 +71,7 @@ class ConnectionsTest {
   }
 
   @Test
-  void noConfigurationShouldReachAMetadataServiceUnlessItIsAllowed() throws IOException {
+  void shouldNotContactMetadataServicesByDefault() throws IOException {
     String container = "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + metadata.url() + "/container";
     assertThat(status(List.of(container))).contains("no credentials for S3");
     for (String source : List.of("Ec2InstanceMetadata", "EcsContainer")) {
@@ -96,7 +96,7 @@ class ConnectionsTest {
   }
 
   @Test
-  void aMetadataServiceThatIsAllowedShouldSupplyTheKey() {
+  void shouldUseMetadataCredentialsWhenEnabled() {
     status(List.of(), "--instance-metadata");
     assertThat(signer()).isEqualTo("instance");
 
@@ -107,14 +107,14 @@ class ConnectionsTest {
   }
 
   @Test
-  void theSdkShouldNotLogALineOfACredentialsFile() throws IOException {
+  void shouldNotLogCredentialsFileContents() throws IOException {
     config("[default]\naws_access_key_id = a\naws_secret_access_key =\nhidden*secret=\n");
 
     assertThat(status(List.of())).hasLineCount(1).contains("needs both").doesNotContain("hidden");
   }
 
   @Test
-  void aPrivateCaShouldBeTrustedOnlyIfItIsGivenAndOnlyForTheNamedHost() throws Exception {
+  void shouldTrustAPrivateCaOnlyWhenConfigured() throws Exception {
     String commands =
         """
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=store -addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem &&
@@ -150,7 +150,7 @@ class ConnectionsTest {
   }
 
   @Test
-  void aProxyShouldGetRequestsInEitherAddressingStyle() throws IOException {
+  void shouldProxyPathStyleAndVirtualHostedRequests() throws IOException {
     Map<String, String> proxy = Map.of("HTTP_PROXY", s3.url());
     probe("http://store.invalid", proxy);
     assertThat(s3.requests().getLast().uri().toString())
@@ -163,7 +163,7 @@ class ConnectionsTest {
   }
 
   @Test
-  void aStoreOnLoopbackShouldBeReachedDirectly() throws IOException {
+  void shouldBypassTheProxyForLoopback() throws IOException {
     probe(s3.url(), Map.of("HTTP_PROXY", sts.url()));
 
     assertThat(sts.requests()).isEmpty();

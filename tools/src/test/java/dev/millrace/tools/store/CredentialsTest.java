@@ -122,7 +122,7 @@ class CredentialsTest {
   }
 
   @Test
-  void aProfileShouldAssumeItsRoleWithTheKeyOfItsSource() throws IOException {
+  void shouldAssumeARoleWithSourceProfileCredentials() throws IOException {
     write(".aws/credentials", keys("base", "base-id"));
     write(
         ".aws/config",
@@ -135,7 +135,7 @@ class CredentialsTest {
   }
 
   @Test
-  void aCredentialProcessShouldBeRunAndItsOutputNeverPrinted() throws IOException {
+  void shouldRunCredentialProcessWithoutLeakingSecrets() throws IOException {
     String output =
         write(
             "output",

@@ -32,7 +32,7 @@ abstract class ObjectStoreSpec {
   }
 
   @Test
-  void objectsOfAnySizeAndNameShouldBeReadAsTheyWereWritten() throws StoreException {
+  void shouldRoundTripObjectsOfAnySizeAndName() throws StoreException {
     SplittableRandom random = new SplittableRandom(1);
     for (int size : new int[] {0, 1, 8 << 20}) {
       byte[] bytes = new byte[size];
@@ -48,7 +48,7 @@ abstract class ObjectStoreSpec {
   }
 
   @Test
-  void aRangeShouldEndWhereTheObjectEnds() throws StoreException {
+  void shouldClampRangeReadsToTheObjectSize() throws StoreException {
     String version = store().put("a", bytes("0123456789"), Condition.NONE);
 
     assertThat(store().get("a", 2, 3).bytes()).asString().isEqualTo("234");
@@ -126,7 +126,7 @@ abstract class ObjectStoreSpec {
   }
 
   @Test
-  void theConditionProbeShouldPassAndLeaveNoObjects() throws StoreException {
+  void theConditionalWriteCheckShouldLeaveNoObjects() throws StoreException {
     ConditionProbe.require(store());
 
     assertThat(store().list("")).isEmpty();

@@ -69,7 +69,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void aLostReplyShouldNotHideThatAnotherWriterHasTakenOver() {
+  void shouldDetectAConflictAfterALostReply() {
     memory.after((call, name) -> {
       if (call == MemoryStore.Call.PUT) {
         memory.client().put(name, bytes("other"), Condition.NONE);
@@ -81,7 +81,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void shouldDetectAConflictEvenIfTheStoreOnlyDropsTheConnection() throws StoreException {
+  void shouldDetectAConflictDespiteDroppedConnections() throws StoreException {
     memory.put("a", bytes("other"), Condition.NONE);
     memory.before((call, name) -> {
       if (call == MemoryStore.Call.PUT) {
@@ -94,7 +94,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void theBackoffShouldGrowToALimitAndVary() {
+  void shouldUseCappedExponentialBackoffWithJitter() {
     assertThat(RetryingStore.backoff(0).toMillis()).isBetween(50L, 100L);
     assertThat(RetryingStore.backoff(3).toMillis()).isBetween(400L, 800L);
     assertThat(Stream.generate(() -> RetryingStore.backoff(100).toMillis()).limit(50).distinct())
@@ -103,7 +103,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void theRateLimitShouldSpaceLargeTransfersAndLetSmallOnesPass() {
+  void theRateLimitShouldDelayOnlyLargeTransfers() {
     RateLimit limit = new RateLimit(1_000_000);
     long start = -5_000_000_000L;
 
@@ -116,7 +116,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void theProbeShouldRefuseAStoreThatIgnoresConditions() throws StoreException {
+  void shouldRejectAStoreWithoutConditionalWrites() throws StoreException {
     memory.ignoringConditions();
 
     assertThat(failure(PERMANENT, () -> ConditionProbe.require(store)))
@@ -125,7 +125,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void theProbeShouldRejectAStoreThatIgnoresIfMatch() {
+  void shouldRejectAStoreThatIgnoresIfMatch() {
     memory.after((call, _) -> {
       if (call == MemoryStore.Call.GET) {
         memory.ignoringConditions();

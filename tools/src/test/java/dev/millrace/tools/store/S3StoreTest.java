@@ -44,7 +44,7 @@ class S3StoreTest extends ObjectStoreSpec {
   }
 
   @Test
-  void anUploadShouldBePlainWithContentMd5() throws StoreException {
+  void uploadsShouldUseContentMd5WithoutChunking() throws StoreException {
     store.put("a", bytes("abc"), Condition.NONE);
     store.get("a");
 
@@ -98,7 +98,7 @@ class S3StoreTest extends ObjectStoreSpec {
     "501, NotImplemented, does not support",
     "400, Novel, refused the request (HTTP 400 Novel: first second)"
   })
-  void aRefusalShouldBeOneLineThatNamesTheCause(int status, String code, String cause) {
+  void shouldExplainPermanentErrorsInOneLine(int status, String code, String cause) {
     s3.script(_ -> Reply.error(status, code, "first\nsecond"));
 
     assertThat(failure(PERMANENT, () -> store.get("a")))
@@ -119,7 +119,7 @@ class S3StoreTest extends ObjectStoreSpec {
   }
 
   @Test
-  void secretsThatTheStoreQuotesShouldNotBePrinted() throws IOException {
+  void shouldRedactSecretsInErrorReplies() throws IOException {
     Map<String, String> environment = new HashMap<>(Stores.KEYS);
     environment.put("AWS_SESSION_TOKEN", "made-up-token");
     s3.script(_ -> Reply.error(400, "InvalidToken", "made-up-token " + FakeS3.SECRET));
@@ -141,7 +141,7 @@ class S3StoreTest extends ObjectStoreSpec {
   }
 
   @Test
-  void aStoreThatIgnoresARangeShouldBeRefused() {
+  void shouldFailIfTheRangeHeaderIsIgnored() {
     s3.script(_ -> new Reply(200, Map.of("ETag", "\"1\""), "0123"));
 
     failure(PERMANENT, () -> store.get("a", 2, 4));
@@ -191,7 +191,7 @@ class S3StoreTest extends ObjectStoreSpec {
   }
 
   @Test
-  void theProbeShouldDetectAStoreThatRequiresUnquotedETags() throws StoreException {
+  void shouldSupportStoresThatRequireUnquotedETags() throws StoreException {
     s3.takeBareETagsOnly();
     ConditionProbe.require(store);
 

@@ -168,7 +168,7 @@ class BloomCommandsTest {
   }
 
   @Test
-  void shouldFreeALargeFilterInSlices() {
+  void shouldFreeALargeFilterIncrementally() {
     assertThat(runner.wire("BF.RESERVE", "f", "0.001", "50000000")).isEqualTo("+OK\r\n");
     runner.wire("BF.ADD", "f", "x");
     runner.wire("DEL", "f");
@@ -200,7 +200,7 @@ class BloomCommandsTest {
   }
 
   @Test
-  void aLoadedFilterWithAnExpansionOfZeroShouldStillBeRestorableOnceItIsFull() {
+  void shouldRestoreAFullFilterWithZeroExpansion() {
     runner.wire("BF.RESERVE", "f", "0.01", "2");
     String dump = runner.wire("BF.SCANDUMP", "f", "0");
     byte[] header = bulk(dump.substring(dump.indexOf('$')));

@@ -22,7 +22,7 @@ class BloomRestartTest {
   @TempDir Path directory;
 
   @Test
-  void l5_masterReplicasAndRestartShouldAgreeAfterRandomCommands() throws InterruptedException {
+  void l5_randomWritesShouldSurviveReplicationAndRestart() throws InterruptedException {
     new LaterWrites(20_261_225).run(2, false);
   }
 
@@ -39,7 +39,7 @@ class BloomRestartTest {
   }
 
   @Test
-  void shouldRecoverAFilterFromTheAofAndFromABase() {
+  void shouldRecoverAFilterFromTheAofAndASnapshot() {
     String digest;
     try (InProcessServer server = InProcessServer.start(directory)) {
       RespClient client = server.client();

@@ -114,7 +114,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldBlockUntilAChangeATimeoutOrClientUnblock() {
+  void shouldSupportBlockingReads() {
     RespClient reader = server.connect();
     reader.send("XREAD", "BLOCK", 0, "STREAMS", KEY, "$");
     await().until(() -> client.text("INFO", "clients").contains("blocked_clients:1"));
@@ -131,7 +131,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void aBlockedReaderShouldGetNothingAfterItsPermissionWasRevoked() {
+  void revokingPermissionsShouldFailABlockedRead() {
     client.text("ACL", "SETUSER", "u", "on", "nopass", "~*", "+@all");
     RespClient reader = server.connect();
     reader.text("AUTH", "u", "x");
@@ -157,7 +157,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void aReplicaShouldReportTheCorrectDatabaseInASegmentWithoutSelect() {
+  void aReplicaShouldTrackTheSelectedDatabaseAcrossSegments() {
     try (RealRedis master = RealRedis.start()) {
       master.client().text("SELECT", 5);
       master.client().text("SET", "a", 1);

@@ -63,7 +63,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldRefuseAnIdOfAnotherDatasetOrBeyondTheEnd() {
+  void shouldRejectForeignAndFutureEntryIds() {
     master.text("SET", "a", 1);
     replica.text("SET", "b", 1);
 
@@ -118,7 +118,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldNotDisturbAStockReplicaWithGroups() {
+  void consumerGroupsShouldNotAffectAStockReplica() {
     try (RealRedis stock = RealRedis.start()) {
       stock.client().text("REPLICAOF", "127.0.0.1", master.server.port());
       Node.until(() -> stock.client().text("INFO", "replication").contains("link_status:up"));
@@ -132,7 +132,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldIgnoreGroupStateInAClientsPing() {
+  void shouldIgnoreConsumerGroupStateSentByAClient() {
     String state = StreamState.MARKER + "2 x EMPTY\n";
 
     assertThat(master.text("PING", state)).isEqualTo(state);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 class CompressedHistoryTest {
   @Test
   @Tag("long")
-  void theChangesAreTheSameAfterTheirSegmentIsCompressed() {
+  void shouldReadChangesFromCompressedSegments() {
     try (Node node = new Node()) {
       for (int i = 0; i < 80; i++) {
         node.text("SET", "key:" + i, ("value " + i).repeat(1500));

@@ -19,7 +19,7 @@ class GroupsAfterCrashTest {
   private static final int CHANGES = 6000;
 
   @Test
-  void deliveriesClaimsAndAcknowledgementsShouldSurviveAKill() {
+  void pendingEntriesShouldSurviveACrash() {
     try (LiveServer server =
         LiveServer.start("--change-stream-key", KEY, "--appendfsync", "always")) {
       RespClient client = server.client();
@@ -44,7 +44,7 @@ class GroupsAfterCrashTest {
 
   @Test
   @Tag("long")
-  void retentionShouldNotDeleteAGroupsUnreadChangesDuringASlowStartup() {
+  void shouldRetainUnreadChangesDuringASlowStartup() {
     try (Node node = new Node()) {
       node.text("XGROUP", "CREATE", KEY, "g", 0);
       for (int i = 0; i < 20; i++) {

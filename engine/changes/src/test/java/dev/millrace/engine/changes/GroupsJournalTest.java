@@ -41,7 +41,7 @@ class GroupsJournalTest {
   }
 
   @Test
-  void shouldIgnoreAJournalThatBelongsToADifferentSave() throws IOException {
+  void shouldIgnoreAJournalOfAnotherGroupsFile() throws IOException {
     assertThat(read(Words.bytes("newer"))).isEmpty();
   }
 

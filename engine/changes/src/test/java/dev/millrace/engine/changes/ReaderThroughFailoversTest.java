@@ -44,7 +44,7 @@ class ReaderThroughFailoversTest {
   }
 
   @Test
-  void shouldKeepACopyEqualThroughRestartsDivergencesAndPruning() {
+  void aReaderShouldKeepAnExactCopyAcrossFailovers() {
     replica.follow(master);
     for (int step = 0; step < STEPS; step++) {
       write(master);

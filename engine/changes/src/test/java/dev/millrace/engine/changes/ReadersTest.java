@@ -38,7 +38,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldBuildAnEqualCopyFromTheSnapshotAndTheChangesAfterIt() {
+  void shouldRebuildTheDatasetFromSnapshotAndChanges() {
     node.text("SET", "text", "x".repeat(200_000), "EX", 10_000);
     node.text("SET", "number", 7);
     node.text("ZADD", "scores", 0.1, "a");
@@ -72,7 +72,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldRefuseAnIdOfALostSnapshotButResumeAfterAFinishedOne() {
+  void shouldNotResumeMidSnapshotAfterARestart() {
     node.text("MSET", "a", 1, "b", 2);
     node.prune();
     List<Change> snapshot = node.read("0", 10);
@@ -94,7 +94,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldRejectAnIdFromADifferentRdbOrWithAWrongTag() {
+  void shouldRejectEntryIdsOfAnotherDataset() {
     node.text("SET", "a", 1);
     node.text("SAVE");
     String end = restartFromRdbFile().getLast().id();
@@ -159,7 +159,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldCountTheLagOfAGroupDownToZero() {
+  void shouldReportConsumerGroupLag() {
     node.text("XGROUP", "CREATE", KEY, "g", "$");
     IntStream.range(0, 3).forEach(i -> node.text("SET", "k", "x".repeat(100_000)));
     assertThat(node.readGroup(">", 1)).hasSize(1);
@@ -173,7 +173,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldAcceptIdsWithoutATagAndIdsThatAClientHasIncremented() {
+  void shouldAcceptEntryIdsComputedByClients() {
     node.text("XGROUP", "CREATE", KEY, "g", "$");
     node.text("SET", "a", 1);
     node.text("SET", "b", 1);
@@ -193,7 +193,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldContinueAGroupFromAFileOfFormat1() throws IOException {
+  void shouldLoadConsumerGroupsFromFormat1Files() throws IOException {
     node.text("SET", "pending", 1);
     node.text("SET", "unread", 1);
     String untagged = node.read("0", 1).getFirst().offset() + "-0";
@@ -242,7 +242,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldNotHideARealStreamOfTheSameName() {
+  void shouldNotHideARedisStreamAtTheChangeStreamKey() {
     node.text("SELECT", 4);
     node.text("XADD", "orders", "1-1", "order", 17);
     node.text("RENAME", "orders", KEY);
@@ -271,7 +271,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldResumeAfterACrashRightAfterTheFirstStartup() {
+  void shouldResumeAfterANewServerCrashes() {
     try (LiveServer server =
         LiveServer.start("--change-stream-key", KEY, "--appendfsync", "always")) {
       server.client().text("SET", "who", "Ada");

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class BusInboxTest {
   @Test
-  void shouldPreserveTheOrderOfMessagesDeferredByAScript() {
+  void shouldPreserveMessageOrderWhileAScriptRuns() {
     List<Runnable> tasks = new ArrayList<>();
     List<String> handled = new ArrayList<>();
     BusInbox inbox = new BusInbox(tasks::add);

@@ -28,7 +28,7 @@ class LaterRedirectsTest {
   }
 
   @Test
-  void anInvalidNumkeysShouldReturnTheCommandsOwnError() {
+  void anInvalidNumkeysShouldReturnAnArgumentError() {
     try (InProcessServer node = node(ServerProcess.freePort())) {
       assertThat(node.client().wire("EVAL", "return", 5, "a")).startsWith("-ERR Number of keys");
       assertThat(node.client().wire("ZUNION", "x", "a")).startsWith("-ERR value is not an integer");
@@ -36,7 +36,7 @@ class LaterRedirectsTest {
   }
 
   @Test
-  void shouldReturnSpecificSlotErrorsToScriptsAndAllowSpublishInMultiOnAReplica() {
+  void scriptsAndTransactionsShouldFollowRedis74SlotRules() {
     int busPort = ServerProcess.freePort();
     try (InProcessServer masterNode = node(busPort);
         InProcessServer replicaNode = node(ServerProcess.freePort())) {

@@ -34,7 +34,7 @@ class MasterGuardTest {
   }
 
   @Test
-  void shouldDetectDivergenceWhenARestartedMasterPassesTheReplicasOffset() {
+  void shouldDetectThatARestartedMasterHasDiverged() {
     assertThat(compare(restarted, 1_000, 1)).isEqualTo(Finding.DIVERGED);
     assertThat(compare(restarted, 5_000, 1)).isEqualTo(Finding.DIVERGED);
   }

@@ -32,7 +32,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void anExecutorThatTicksNeedsNoExcuse() {
+  void shouldSendNoBusyNoticeWhileTheExecutorResponds() {
     for (int i = 0; i < 50; i++) {
       tick();
       pass(100);
@@ -41,7 +41,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void aCommandIsExcusedUpToTheThresholdHoweverLongTheNodeWasIdle() {
+  void shouldSendBusyNoticesUntilTheThreshold() {
     pass(10_000);
     tick();
     pass(10_000);
@@ -50,7 +50,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void eachCommandOfARoundHasItsOwnAllowance() {
+  void shouldApplyTheBusyThresholdPerCommand() {
     tick();
     for (int i = 0; i < 4; i++) {
       commands++;
@@ -60,7 +60,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void aThresholdOfZeroStillLetsAHungNodeBeReplaced() {
+  void shouldLimitBusyNoticesEvenWithAZeroThreshold() {
     thresholdMillis = 0;
     tick();
     pass(20_000);

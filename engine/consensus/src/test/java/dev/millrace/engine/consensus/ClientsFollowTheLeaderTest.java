@@ -20,7 +20,7 @@ class ClientsFollowTheLeaderTest {
 
   @Test
   @Tag("long")
-  void sixLibrariesWriteAgainWithinFiveSecondsOfEachChangeOfLeader(@TempDir Path directory)
+  void clientLibrariesShouldResumeWritingSoonAfterFailover(@TempDir Path directory)
       throws Exception {
     try (LiveGroup group = new LiveGroup(2)) {
       int _ = group.awaitLeader(1);
@@ -65,7 +65,7 @@ class ClientsFollowTheLeaderTest {
   }
 
   @Test
-  void aPartitionedLeaderDisconnectsThoseWhoWaitAndThoseWhoReturn() throws Exception {
+  void aPartitionedLeaderShouldDisconnectClients() throws Exception {
     try (LiveGroup group = new LiveGroup(2)) {
       int leader = group.awaitLeader(1);
       RespClient idle = group.node(leader).connect();
@@ -91,7 +91,7 @@ class ClientsFollowTheLeaderTest {
 
   @Test
   @Tag("long")
-  void aTakeoverAmongThreeNodesShowsNoNoreplicasAndMovesClientsThatCameBackEarly()
+  void aTakeoverShouldMoveWritersToTheNewLeader()
       throws Exception {
     try (LiveGroup group = new LiveGroup(3, "--min-replicas-to-write", "1")) {
       int leader = group.awaitLeader(2);

@@ -29,7 +29,7 @@ class FollowerReadsTest {
   }
 
   @Test
-  void aFollowerShowsEveryAcknowledgedWriteAndFailsReadsThatItCannotConfirm() throws Exception {
+  void aFollowerShouldNeverServeStaleReads() throws Exception {
     try (LiveGroup group = new LiveGroup(2, ON)) {
       int follower = awaitFollower(group);
       RespClient writer = group.node(1 - follower).connect();
@@ -59,7 +59,7 @@ class FollowerReadsTest {
 
   @Test
   @Tag("long")
-  void lettuceAndRedissonReadFromTheFollowersThatAVoterLists() throws Exception {
+  void lettuceAndRedissonShouldReadFromFollowers() throws Exception {
     try (LiveGroup group = new LiveGroup(2, ON)) {
       int follower = awaitFollower(group);
       assertThat(group.voter().connect().text("SENTINEL", "REPLICAS", "main")).isEqualTo("[]");

@@ -19,7 +19,7 @@ class ReplicaAbilitiesTest {
   }
 
   @Test
-  void aWriteIsRefusedOnlyWhileAReplicaThatIsWaitedForLacksIt() {
+  void shouldRejectCommandsUnsupportedByAnInSyncReplica() {
     awaitOnly(EarlierReleases.abilitiesOf("0.1.0-SNAPSHOT"));
     assertThat(abilities.refusal("set")).isNull();
     assertThat(abilities.refusal("json.set"))
@@ -35,7 +35,7 @@ class ReplicaAbilitiesTest {
   }
 
   @Test
-  void aReplicaThatHasNotIntroducedItselfCountsAsTheOldestRelease() {
+  void shouldAssumeTheOldestReleaseForAnUnknownReplica() {
     abilities.update(Map.of("b:1", Profile.UNKNOWN));
     assertThat(abilities.refusal("set")).isNull();
     assertThat(abilities.refusal("json.set")).startsWith("NOREPLICAS");
@@ -45,7 +45,7 @@ class ReplicaAbilitiesTest {
   }
 
   @Test
-  void aGreetingCarriesTheProfileAndOneOfAnEarlierReleaseHasNone() {
+  void shouldParseHelloWithAndWithoutCapabilities() {
     Message hello =
         new Message.Hello(
             "g", 1, "a", "b", 2, "b:1", 500, Committed.NOTHING, new Profile(0, "", OWN));

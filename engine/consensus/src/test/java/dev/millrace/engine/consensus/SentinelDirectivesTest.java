@@ -21,7 +21,7 @@ class SentinelDirectivesTest {
     "cluster-replica-validity-factor, 0",
     "cluster-migration-barrier, 2"
   })
-  void aDirectiveWithoutEffectIsNamedInAWarningAndStillAccepted(String name, String value)
+  void shouldWarnAboutDirectivesThatHaveNoEffect(String name, String value)
       throws ConfigException {
     Config config = new Config();
     List<String> warnings = new ArrayList<>();

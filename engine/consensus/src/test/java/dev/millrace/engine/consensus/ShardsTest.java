@@ -113,7 +113,7 @@ class ShardsTest {
 
   @Test
   @Tag("long")
-  void aFollowerShouldAutoJoinTheClusterBeforeItIsInSyncAndRejectClusterReset() throws Exception {
+  void aFollowerShouldJoinTheClusterAutomatically() throws Exception {
     int port = ServerProcess.freePort();
     try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
       startNode(nodes, voter, "shard0");

@@ -20,7 +20,7 @@ class UncommittedWritesTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @Test
-  void shouldShowAWriteToSubscribersAndStockReplicasOnlyOnceItIsCommitted() throws Exception {
+  void shouldHideUncommittedWritesFromSubscribersAndStockReplicas() throws Exception {
     try (LiveGroup group =
             new LiveGroup(3, "--notify-keyspace-events", "E$", "--consensus-timeout", "9000");
         RealRedis stock = RealRedis.start()) {
@@ -56,7 +56,7 @@ class UncommittedWritesTest {
   }
 
   @Test
-  void shouldSendOnlyCommittedWritesToExternalReplicasOverCompressedLinks() throws Exception {
+  void shouldHideUncommittedWritesOnCompressedExternalLinks() throws Exception {
     try (LiveGroup group =
             new LiveGroup(3, "--repl-compression", "zstd", "--consensus-timeout", "9000");
         LiveServer other = LiveServer.start("--repl-compression", "zstd")) {

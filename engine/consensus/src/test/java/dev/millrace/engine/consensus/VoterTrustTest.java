@@ -38,7 +38,7 @@ class VoterTrustTest {
   }
 
   @Test
-  void shouldTrustWipedVotersButNotAForeignVoterAtTheSameAddress() {
+  void shouldDistinguishAWipedVoterFromAForeignOne() {
     VoterTrust trust = new VoterTrust(Set.of("alias:1"), () -> "g1");
     assertThat(trust.isProven(new VoterIdentity("ours", "g1", Set.of("a:1")))).isTrue();
     VoterIdentity refounded = new VoterIdentity("new", "", Set.of("a:1"));

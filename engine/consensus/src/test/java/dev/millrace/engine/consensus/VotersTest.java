@@ -77,7 +77,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldRefuseChangesThatWouldCostTheQuorum() throws Exception {
+  void shouldRejectMembershipChangesThatLoseQuorum() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     String down = VoterProcess.address(ports.get(2));
@@ -109,7 +109,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldReportNoLeaderWithoutAQuorumAndRecoverAWipedVoterFromASnapshot() throws Exception {
+  void shouldRecoverAWipedVoterFromARaftSnapshot() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     try (VoterProcess a = new VoterProcess(ports.get(0), all);
@@ -149,7 +149,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldRejectAForeignRaftLeaderAndKeepTheDeploymentIdAfterDiskLoss() throws Exception {
+  void shouldRejectARaftLeaderOfAnotherDeployment() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     String shared = VoterProcess.address(ports.get(2));
@@ -201,7 +201,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldTolerateOneFailedVoterAndSupportReplacingAVoter() throws Exception {
+  void shouldSurviveVoterFailureAndReplacement() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     List<VoterProcess> voters = new ArrayList<>();

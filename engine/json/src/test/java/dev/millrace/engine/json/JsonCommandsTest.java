@@ -41,7 +41,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldReturnOneMatchForALegacyPathAndAllMatchesForAJsonPath() {
+  void shouldSupportLegacyPathsAndJsonPaths() {
     json.play(
         """
         SET k $ {"a":"foo","n":{"a":[1,2.5,true]},"o":{"a":{"x":null}}} -> +OK
@@ -106,7 +106,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldFilterAsRedis88AndRefuseLaterSyntax() {
+  void shouldSupportOnlyRedis88FilterSyntax() {
     json.play(
         """
         SET k $ [{"n":1,"s":"Ab","t":[1,2]},{"n":2.0,"s":"b\\n"},{"t":[2,1],"u":[2,1]}] -> +OK
@@ -125,7 +125,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldPropagateAnIndefinitePathAsOneCommandPerLocation() {
+  void shouldPropagateOneCommandPerFilterMatch() {
     json.run("JSON.SET", "k", "$", "{\"a\":[1,\"x\",3],\"b\":0}");
     json.runner.takeStream();
     json.run("JSON.NUMINCRBY", "k", "a[-1]", 1);
@@ -140,7 +140,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldKeepTheExpiryAndRefuseOtherTypes() {
+  void writesShouldPreserveAKeysTtlAndType() {
     json.run("JSON.SET", "k", "$", "[]");
     json.run("EXPIRE", "k", 100);
     json.run("JSON.SET", "k", "$", "[1]");

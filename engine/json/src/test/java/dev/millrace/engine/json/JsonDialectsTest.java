@@ -55,7 +55,7 @@ class JsonDialectsTest {
           9007199254740993 | NUMMULTBY k $ 1 | 9007199254740993 | 9007199254740992
           9223372036854775807 | NUMINCRBY k $ 1 | 9223372036854775807 | 9.223372036854776e18
           """)
-  void l5_aWriteShouldMeanWhatItMeantOnItsSource(
+  void l5_replicatedWritesShouldUseTheMastersDialect(
       String document, String command, String inRedis, String inValkey) {
     try (JsonRunner client = holding(document);
         JsonRunner valkey = holding(document).following(JsonDialect.VALKEY);
@@ -85,7 +85,7 @@ class JsonDialectsTest {
           {"a":1} | SET k $a 2
           {"a":1} | SET k $['\\u0061'] 2
           """)
-  void l5_aResultOfValkeyThatCannotBeReproducedShouldBeRefusedAndNeverPropagated(
+  void l5_shouldRejectValkeyWritesThatCannotBeReproduced(
       String document, String command) {
     try (JsonRunner client = holding(document);
         JsonRunner valkey = holding(document).following(JsonDialect.VALKEY)) {
@@ -111,7 +111,7 @@ class JsonDialectsTest {
           [1,2,3] | ARRTRIM k $ -2 -1 | json.arrtrim k $ 1 2
           {"a\\n":{"b":1}} | SET k $.*.b 2 | json.set k $ {"a\\n":{"b":2}}
           """)
-  void shouldPropagateOnlyWhatEveryModuleUnderstands(
+  void shouldPropagateCommandsThatAllJsonModulesSupport(
       String document, String command, String stream) {
     try (JsonRunner json = holding(document)) {
       run(json, command);
@@ -137,7 +137,7 @@ class JsonDialectsTest {
           {"a":0} | $.a 1 k $.b 2 k $.a 3 | {"a":3,"b":2} | {"a":3,"b":2}
           [[[0]]] | $ 1 k $[0][0][0] 2 | 1 | 1
           """)
-  void l5_msetShouldResolveItsPathsWhenItsSourceDid(
+  void l5_msetShouldResolvePathsAsTheMasterDoes(
       String document, String triplets, String inRedis, String inValkey) {
     String command = "MSET k " + triplets;
     try (JsonRunner client = holding(document);
@@ -157,7 +157,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void aNewRootShouldLoseItsTtlOnlyIfValkeySetIt() {
+  void replacingTheRootShouldClearTheTtlOnlyForValkey() {
     try (JsonRunner client = holding("1");
         JsonRunner valkey = holding("1").following(JsonDialect.VALKEY)) {
       client.run("EXPIRE", "k", 100);
@@ -170,7 +170,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void redisStackShouldKeepAnEmptiedRootAndValkeyAllowMoreSignsInAName() {
+  void shouldEmulateRedisStackDeletesAndValkeyPathSyntax() {
     try (JsonRunner json = holding("{\"a\":1}")) {
       json.following(JsonDialect.REDIS_STACK).play("DEL k $.a -> :1\nGET k -> {}");
       json.following(JsonDialect.VALKEY).play("SET k $.@id 1 -> +OK\nGET k -> {\"@id\":1}");
@@ -179,7 +179,7 @@ class JsonDialectsTest {
 
   @ParameterizedTest
   @CsvSource({"REDIS_STACK", "REDIS_8_0", "UNKNOWN"})
-  void l5_anEscapeThatTheSourceMayHaveMisreadShouldBeRefused(JsonDialect dialect) {
+  void l5_shouldRejectAmbiguousEscapesInReplicatedPaths(JsonDialect dialect) {
     try (JsonRunner json = holding("{\"a\":\"1\",\"b\":0}").following(dialect)) {
       for (String command :
           List.of(
@@ -201,7 +201,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void fphaShouldKeepIntegersInTheStreamOfRelease020() {
+  void theFphaOptionShouldKeepIntegersFromOlderMillrace() {
     try (JsonRunner json = new JsonRunner()) {
       json.following(JsonDialect.MILLRACE)
           .play("SET k $ [70000] FPHA FP16 -> +OK\nGET k -> [70000]");
@@ -210,7 +210,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void l5_aWriteOfAMasterThatFindsNothingToChangeShouldFail() {
+  void l5_aReplicatedWriteWithoutEffectShouldFail() {
     try (JsonRunner json = holding("{}").following(JsonDialect.REDIS)) {
       for (String command : List.of("SET k $.a.b 1", "SET k $ 1 NX", "DEL other $.a")) {
         assertThat(run(json, command)).as(command).startsWith("-ERR");
@@ -219,7 +219,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void aValueThatCannotBeRepresentedShouldCostOnlyItsDocument() {
+  void shouldSkipOnlyTheDocumentWithAnUnsupportedValue() {
     byte[] latin1 = {'"', (byte) 0xe9, '"'};
     try (JsonRunner json = holding("{}").following(JsonDialect.VALKEY)) {
       assertThat(json.run("JSON.SET", "k", "$.a", latin1)).contains("skip-unsupported-types");
@@ -235,7 +235,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void msetShouldResolveItsPathsInTurnInTheStreamOfRelease020() {
+  void msetFromOlderMillraceShouldResolvePathsSequentially() {
     try (JsonRunner json = holding("{}").following(JsonDialect.MILLRACE)) {
       json.play("MSET k $.a {} k $.a.b 1 -> +OK\nGET k -> {\"a\":{\"b\":1}}");
     }

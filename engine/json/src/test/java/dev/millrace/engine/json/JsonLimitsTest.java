@@ -62,7 +62,7 @@ class JsonLimitsTest {
   }
 
   @Test
-  void aSmallDocumentShouldTakeNoMoreMemoryThanItsTextAsAString() {
+  void smallDocumentsShouldBeAsCompactAsStrings() {
     String document =
         IntStream.range(0, 16)
             .mapToObj(i -> "\"field" + i + "\":\"value" + i + "\"")

@@ -60,7 +60,7 @@ class JsonMigrationTest {
 
   @ParameterizedTest
   @CsvSource({"json, 10002, valkey, [false]", "ReJSON, 20809, redis-stack, [true]"})
-  void l5_theMastersDialectShouldReachAChainedReplicaARestartAndTheNextBase(
+  void l5_shouldPersistAndReplicateTheMastersDialect(
       String module, int version, String dialect, String expected) {
     try (ScriptedMaster master =
             ScriptedMaster.start(
@@ -88,7 +88,7 @@ class JsonMigrationTest {
 
   @ParameterizedTest
   @CsvSource({"80001, redis-8-0", "80405, redis-8-0", "80600, redis"})
-  void l5_redis8ShouldNotContinueAStreamOfOurDialect(int version, String dialect) {
+  void l5_switchingToARedis8MasterShouldForceAFullSync(int version, String dialect) {
     String commands = "JSON.SET k $ {};JSON.MSET k $.a 1 k $.a 2;SET done 1";
     try (ScriptedMaster master = ScriptedMaster.start(withModule("ReJSON", version, commands));
         InProcessServer replica = InProcessServer.start(VERSION)) {
@@ -102,7 +102,7 @@ class JsonMigrationTest {
   }
 
   @Test
-  void l5_anMsetThatStopsAfterAChangeShouldCauseAFullSync() {
+  void l5_aPartlyAppliedMsetShouldCauseAFullSync() {
     try (ScriptedMaster master =
             ScriptedMaster.start(
                 withModule("other", 1, "JSON.SET k $ {};JSON.MSET k $.a 1 k $.a 2"),
@@ -115,7 +115,7 @@ class JsonMigrationTest {
   }
 
   @Test
-  void anImportShouldNeedTheDirectiveOnlyWhereTheModulesDiffer() throws IOException {
+  void onlyAmbiguousCommandsShouldRequireJsonSourceDialect() throws IOException {
     Files.write(
         directory.resolve("appendonly.aof"),
         stream("JSON.SET k $ [1];JSON.NUMINCRBY k $[?(@>0)] 1;" + EMPTIED));
@@ -132,7 +132,7 @@ class JsonMigrationTest {
 
   @ParameterizedTest
   @CsvSource({"JSON.SET k $['a\\\\b'] 1", "NOSUCH k"})
-  void anImportErrorShouldNameTheCommandAndNoOffset(String command) throws IOException {
+  void anImportErrorShouldNameTheFailedCommand(String command) throws IOException {
     Files.write(directory.resolve("appendonly.aof"), stream("JSON.SET k $ {};" + command));
     assertThatThrownBy(
             () -> InProcessServer.start(directory, "--json-source-dialect", "redis-8-0").close())
@@ -142,7 +142,7 @@ class JsonMigrationTest {
   }
 
   @Test
-  void anRdbShouldLoadWithoutTheDocumentsThatCannotBeRepresented() throws IOException {
+  void shouldSkipUnsupportedDocumentsInAnRdb() throws IOException {
     Files.write(
         directory.resolve("dump.rdb"),
         rdb(document('a', 3, "\"\351\"") + document('b', 0, "1") + document('c', 3, "1")));

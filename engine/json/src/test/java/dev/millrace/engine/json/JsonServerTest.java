@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @Tag("server")
 class JsonServerTest {
   @Test
-  void l5_masterReplicaAndRestartShouldAgreeWithTheModel() {
+  void l5_documentsShouldSurviveReplicationAndRestart() {
     ModelJson model = new ModelJson(new SplittableRandom(7));
     try (InProcessServer master = InProcessServer.start("--redis-version", "8.8");
         InProcessServer replica = InProcessServer.start("--redis-version", "8.8")) {
@@ -47,7 +47,7 @@ class JsonServerTest {
   }
 
   @Test
-  void shouldExposeTheModuleItsAclCategoryAndKeyspaceEvents() {
+  void shouldAppearToClientsAsTheRedisJsonModule() {
     try (InProcessServer server =
             InProcessServer.start("--redis-version", "8.8", "--notify-keyspace-events", "Ed");
         RespClient subscriber = RespClient.connect(server.port())) {

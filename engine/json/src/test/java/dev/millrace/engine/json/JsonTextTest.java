@@ -51,7 +51,7 @@ class JsonTextTest {
           ["\\ud83d"]                                   | -ERR invalid escape, control character or UTF-8 in a string at line 1 column 3
           [tru                                          | -ERR EOF while parsing a value at line 1 column 5
           """)
-  void shouldStoreTheCanonicalFormOrNameThePositionOfAnError(String text, String expected) {
+  void shouldNormalizeValidJsonAndLocateErrors(String text, String expected) {
     assertThat(stored(text)).isEqualTo(expected);
   }
 

@@ -45,7 +45,7 @@ class LargeDocumentsTest {
   }
 
   @Test
-  void theStreamShouldFollowTheSmallerOfTheChangeAndTheValueAroundIt() {
+  void shouldPropagateChangesInTheSmallestForm() {
     String numbers = "[" + list(5000, i -> "10") + "]";
     streamBytes("JSON.SET", "k", "$", "{\"n\":" + numbers + ",\"p\":" + prices(9000, 0) + "}");
 
@@ -58,7 +58,7 @@ class LargeDocumentsTest {
 
   @ParameterizedTest
   @EnumSource(JsonDialect.class)
-  void aUrlOrAQuoteInANameShouldNotPropagateTheObjectAroundIt(JsonDialect dialect) {
+  void shouldPropagateNamesWithSpecialCharactersCompactly(JsonDialect dialect) {
     replica.following(dialect);
     streamBytes("JSON.SET", "k", "$", prices(1000, 0));
     for (String name : List.of("https://example.com/~a", "~", "~1", "a\\\"b", "\\\"é/")) {
@@ -71,7 +71,7 @@ class LargeDocumentsTest {
 
   @ParameterizedTest
   @EnumSource(JsonDialect.class)
-  void l5_aPlaceholderShouldNeitherReplaceAMemberNorEmptyTheRoot(JsonDialect dialect) {
+  void l5_shouldReplicateNamesWithSlashesAndTildes(JsonDialect dialect) {
     replica.following(dialect);
     streamBytes("JSON.SET", "k", "$", "{}");
     streamBytes("JSON.SET", "k", "$['a~1']", 1);
@@ -82,7 +82,7 @@ class LargeDocumentsTest {
   }
 
   @Test
-  void l5_aNameWithoutAPortablePathShouldPropagateTheValueAroundIt() {
+  void l5_shouldPropagateTheParentForNonPortablePaths() {
     json.run("JSON.SET", "k", "$", "[" + prices(1000, 0) + "]");
     for (String name : List.of("a\\\\b", "a\\\\", "a\\n", "a\\u0001", "a'\\\"b")) {
       String path = "$[0][\"" + name + "\"]";
@@ -108,7 +108,7 @@ class LargeDocumentsTest {
   }
 
   @Test
-  void shouldEvaluateATermOfTheRootOnce() {
+  void filtersShouldEvaluateAbsolutePathsOnlyOnce() {
     json.run("JSON.SET", "k", "$", "{\"n\":[" + list(9000, Integer::toString) + "],\"limit\":2}");
     json.play(
         "GET k $.n[?(@<$..limit)] -> [0,1]\nSET k limit 1 -> +OK\nGET k $.n[?(@<$..limit)] -> [0]");

@@ -146,7 +146,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void l7_shouldApplyBackpressureToTheWalkThenBackgroundWorkThenWriters() throws Exception {
+  void l7_shouldIncreaseBackpressureInThreeStages() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
     SnapshotChannel channel =
         start(new SlowStore(release), new Options(false, true, 2L * CHUNK, 16L * CHUNK));
@@ -189,7 +189,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void shouldNotFailForValuesThatAreLargerThanEveryBound() throws Exception {
+  void shouldSaveValuesLargerThanTheBufferLimits() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
     SnapshotChannel channel =
         start(new SlowStore(release), new Options(false, true, 2L * CHUNK, 4L * CHUNK));
@@ -218,7 +218,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void shouldDeleteTheFileAndReportWhenTheDiskFails() throws Exception {
+  void shouldDeleteTheFileAfterADiskError() throws Exception {
     for (int failing = 0; failing < 3; failing++) {
       CompletableFuture<SnapshotOutcome> outcome = new CompletableFuture<>();
       Path path = directory.resolve("base-" + failing);

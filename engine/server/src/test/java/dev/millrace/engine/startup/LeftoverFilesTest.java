@@ -33,7 +33,7 @@ class LeftoverFilesTest {
   }
 
   @Test
-  void shouldDeleteOurOwnLeftoversAndNoOtherFiles() throws IOException {
+  void shouldDeleteOnlyTemporaryFilesLeftByMillrace() throws IOException {
     List<String> ours =
         List.of(
             "temp-" + DEAD + "-dump.rdb",

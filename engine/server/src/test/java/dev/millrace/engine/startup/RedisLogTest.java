@@ -125,7 +125,7 @@ class RedisLogTest {
 
   @Test
   @Tag("long")
-  void shouldLoseNothingWhereverACrashInterruptsTheImport() throws Exception {
+  void shouldLoseNoDataIfTheImportCrashes() throws Exception {
     useOriginal();
     Path crashed = Files.createDirectory(directory.resolve("crashed"));
     int port = ServerProcess.freePort();
@@ -209,7 +209,7 @@ class RedisLogTest {
 
   @ParameterizedTest
   @CsvSource({"no, no", "yes, no", "no, yes"})
-  void shouldLoadItsOwnAofAfterRedisHasWrittenToIt(String rewritten, String timestamps)
+  void shouldLoadAMillraceAofModifiedByRedis(String rewritten, String timestamps)
       throws Exception {
     try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
       server.client().text("SET", "first", "ours");
@@ -230,7 +230,7 @@ class RedisLogTest {
   }
 
   @Test
-  void shouldIgnoreARedisAofUntilAppendonlyIsEnabledAndThenRenameIt() throws Exception {
+  void shouldRenameARedisAofOnlyWhenAppendonlyIsEnabled() throws Exception {
     useOriginal();
     Path log = directory.resolve("appendonlydir");
     Map<String, String> before = contents(log);

@@ -24,7 +24,7 @@ class StateFileWriterTest {
   }
 
   @Test
-  void shouldCountAChangeAsSavedOnlyWhenItsWriteHasEnded() {
+  void shouldReportSavedOnlyAfterTheWriteCompletes() {
     long change = save("vote");
     assertThat(writer.isSaved(change)).isFalse();
     writes.remove().accept(null);

@@ -65,7 +65,7 @@ class AuthoritiesTest {
   }
 
   @Test
-  void aRootRenewedWithTheSameKeyShouldReplaceTheExpiredRoot() throws Exception {
+  void shouldPreferARenewedRootCaToAnExpiredOne() throws Exception {
     X509Bundle expired = issue("root", -9, -1, null);
     X509Bundle renewed =
         new CertificateBuilder()

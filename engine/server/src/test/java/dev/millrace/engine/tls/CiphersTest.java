@@ -75,7 +75,7 @@ class CiphersTest {
 
   @Test
   @Tag("long")
-  void randomListsShouldSelectTheSameCiphersInTheSameOrderAsOpenSsl(@TempDir Path directory)
+  void shouldMatchOpenSslForRandomCipherLists(@TempDir Path directory)
       throws ConfigException {
     String[] words =
         """
@@ -107,7 +107,7 @@ class CiphersTest {
   }
 
   @Test
-  void shouldSelectTls13SuitesByNameAndRejectListsThatMatchNothing() throws ConfigException {
+  void shouldSelectTls13SuitesByName() throws ConfigException {
     assertThat(
             Ciphers.choose(ENABLED, "ECDSA", "TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_CCM_SHA256"))
         .containsExactly(ENABLED[1], ENABLED[2]);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FileVersionsTest {
   @Test
-  void shouldSeeAFileOverwrittenWithTheSameSizeAndModificationTime(@TempDir Path directory)
+  void shouldDetectAChangeWithUnchangedSizeAndMtime(@TempDir Path directory)
       throws Exception {
     Config config = new Config();
     config.set(List.of("tls-cert-file", "server.crt"), false);

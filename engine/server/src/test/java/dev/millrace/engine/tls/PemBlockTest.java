@@ -21,7 +21,7 @@ class PemBlockTest {
 
   @ParameterizedTest
   @CsvSource({"UTF-8, UTF-8", "UTF-8, UTF-16LE", "UTF-16LE, UTF-16LE", "UTF-16BE, UTF-16BE"})
-  void shouldFindTheBlockOfEachJoinedFile(Charset first, Charset second) throws Exception {
+  void shouldReadAllBlocksOfConcatenatedPemFiles(Charset first, Charset second) throws Exception {
     Path file = directory.resolve("bundle");
     for (String mark : List.of("", "\ufeff")) {
       for (String end : List.of("", "\n", "\r\n")) {

@@ -143,7 +143,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldHandshakeWithADelegatedTaskExchangeDataAndClose(Variant variant) throws Exception {
+  void shouldExchangeDataAfterTheHandshake(Variant variant) throws Exception {
     byte[] bytes = new byte[200_000];
     new SplittableRandom(1).nextBytes(bytes);
     try (Conversation talk =
@@ -250,7 +250,7 @@ class ServerEngineTest {
   }
 
   @Test
-  void shouldSendTheCorrectSniForTwoHostNamesWithTheSameAddress() throws Exception {
+  void shouldSendDistinctSniForHostsSharingAnAddress() throws Exception {
     Tls tls = read("tls-protocols", "TLSv1.2");
     byte[] loopback = InetAddress.getLoopbackAddress().getAddress();
     try (ServerSocket proxy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -315,7 +315,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldResumeSessionsButNotAfterAReload(Variant variant) throws Exception {
+  void shouldResumeSessionsUntilTlsIsReloaded(Variant variant) throws Exception {
     Tls tls = read(variant);
     CountingClient counting = new CountingClient(client);
     assertThat(resumes(tls, counting)).isFalse();
@@ -325,7 +325,7 @@ class ServerEngineTest {
 
   @ParameterizedTest
   @EnumSource(names = {"BORINGSSL_12", "BORINGSSL_13"})
-  void shouldResumeNoSessionWithoutCachingOrAfterTheTimeout(Variant variant) throws Exception {
+  void shouldNotResumeUncachedOrExpiredSessions(Variant variant) throws Exception {
     CountingClient counting = new CountingClient(client);
     Tls uncached = read(variant, "tls-session-caching", "no");
     assertThat(resumes(uncached, counting)).isFalse();
@@ -403,7 +403,7 @@ class ServerEngineTest {
   }
 
   @Test
-  void shouldUseBoringSslInAHandshakeStormOnlyIfItSupportsAllClientKeysSeen() throws Exception {
+  void handshakeBurstsShouldUseBoringSslIfClientsAreCompatible() throws Exception {
     X509Bundle authority = authority("second").buildSelfSigned();
     trust(authority);
     Tls auto = read("tls-engine", "auto");
@@ -422,7 +422,7 @@ class ServerEngineTest {
   }
 
   @Test
-  void shouldDefaultToBoringSslUnlessItMightRejectClientCertificates() throws Exception {
+  void shouldDefaultToBoringSslOnlyWithoutClientAuthentication() throws Exception {
     assertThat(read("tls-engine", "auto", "tls-auth-clients", "no").engineName())
         .isEqualTo("boringssl");
 

@@ -35,7 +35,7 @@ class AccessTest {
   }
 
   @Test
-  void shouldAcceptThePasswordWithAnyUserOrAsAToken() {
+  void shouldAcceptBasicAndBearerAuthentication() {
     Access access = new Access("localhost", true, () -> "p:w d".getBytes(UTF_8));
 
     assertThat(new String[] {basic("ada:p:w d"), basic(":p:w d"), "Bearer p:w d", "bearer p:w d"})

@@ -110,7 +110,7 @@ class HttpListenerTest {
   }
 
   @Test
-  void shouldRespondToAClientThatHasClosedItsSide() throws Exception {
+  void shouldRespondOnAHalfClosedConnection() throws Exception {
     listen(FOREVER);
     Socket client = send("GET /slow HTTP/1.0\r\n\r\n");
     client.shutdownOutput();

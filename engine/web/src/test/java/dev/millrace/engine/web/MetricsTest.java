@@ -61,7 +61,7 @@ class MetricsTest {
   }
 
   @Test
-  void shouldExportDurationsInSecondsAndKeepTheEstablishedUnits() {
+  void shouldExportDurationsInSeconds() {
     InfoReply info = info("aof_last_fsync_microseconds:2500\nlast_rollback_milliseconds:1500\n");
 
     assertThat(scrape(new FieldMetrics(info)))
@@ -73,7 +73,7 @@ class MetricsTest {
   }
 
   @Test
-  void shouldExportCallsAndLatencyButNoErrorCodeOfAScript() {
+  void shouldExportCommandMetricsWithoutLeakingUserData() {
     InfoReply info =
         info(
             """
@@ -142,7 +142,7 @@ class MetricsTest {
   }
 
   @Test
-  void replicasWithOneAddressShouldBeSeparateSeries() {
+  void replicasSharingAnAddressShouldGetSeparateSeries() {
     String replica =
         ":ip=a,port=0,state=online,offset=1,lag=1,source=log,lag_bytes=0,lag_seconds=0,left_bytes=9,left_seconds=-1\n";
 
@@ -153,7 +153,7 @@ class MetricsTest {
   }
 
   @Test
-  void groupsShouldKeepTheirNames() {
+  void shouldPreserveConsumerGroupNamesInLabels() {
     InfoReply info = info(group(0, "gr%C3%B6%C3%9Fe") + group(1, "a+b=\"%0A%25") + group(2, ""));
 
     assertThat(scrape(new ReplicationMetrics(info)))

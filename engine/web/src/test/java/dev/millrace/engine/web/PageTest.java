@@ -35,7 +35,7 @@ class PageTest {
   @TempDir Path profile;
 
   @Test
-  void shouldShowTheStreamItsFilesAndReplicasInLightAndDark() throws Exception {
+  void shouldRenderReplicationStatusInBothThemes() throws Exception {
     int http = ServerProcess.freePort();
     try (ProcessPeer master =
             LiveServer.startLean(
@@ -67,7 +67,7 @@ class PageTest {
   }
 
   @Test
-  void shouldShowEscapedKeyPrefixesForAPeriodOnlyWhenEnabled() {
+  void shouldShowKeyPrefixesOnlyWhenEnabled() {
     int http = ServerProcess.freePort();
     try (ProcessPeer server =
         LiveServer.startLean("--http-port", "" + http, "--appendonly", "yes")) {

@@ -10,13 +10,13 @@ class ReadinessTest {
   }
 
   @Test
-  void shouldNameTheRemedyOnANodeThatIsDown() {
+  void shouldIncludeRepairAdviceWhenTheClusterIsDown() {
     assertThat(Readiness.clusterFault(info("cluster_state:fail", "cluster_fault:Run this")))
         .contains("CLUSTERDOWN Run this.");
   }
 
   @Test
-  void shouldStayReadyWhileOtherSlotsAreServed() {
+  void shouldStayReadyWhileTheClusterStateIsOk() {
     assertThat(Readiness.clusterFault(info("cluster_state:ok", "cluster_fault:Run this")))
         .isEmpty();
   }
@@ -29,7 +29,7 @@ class ReadinessTest {
   }
 
   @Test
-  void memberReadinessShouldRequireInSyncStatusAndNotJustALink() {
+  void aFollowerShouldBeReadyOnlyWhenInSync() {
     assertThat(
             Readiness.asMember(
                 info("master_link_status:up", "consensus_state:following", "consensus_in_sync:0")))
@@ -40,7 +40,7 @@ class ReadinessTest {
   }
 
   @Test
-  void aStaleReplicaShouldFailMemberReadinessEvenWithItsLinkUp() {
+  void aConnectedButStaleReplicaShouldNotBeReady() {
     assertThat(
             Readiness.asMember(
                 info("master_link_status:up", "master_data_stale:1", "master_data_age_ms:53000")))

@@ -16,7 +16,7 @@ class SharedQueryTest {
   private final AtomicInteger runs = new AtomicInteger();
 
   @Test
-  void shouldCoalesceConcurrentRequestsButNotLaterRequests() {
+  void shouldCoalesceOnlyConcurrentRequests() {
     var query = new SharedQuery<>(executor::add, runs::incrementAndGet, Duration.ofHours(1));
     CompletableFuture<Integer> first = query.get();
     CompletableFuture<Integer> second = query.get();
@@ -30,7 +30,7 @@ class SharedQueryTest {
   }
 
   @Test
-  void l7_aBlockedExecutorShouldGetOneTaskHoweverManyRequestsTimeOut() {
+  void l7_shouldQueueOnlyOneTaskOnABlockedExecutor() {
     var query = new SharedQuery<>(executor::add, runs::incrementAndGet, Duration.ZERO);
     for (int i = 0; i < 10; i++) {
       assertThatThrownBy(() -> query.get().join()).hasCauseInstanceOf(TimeoutException.class);

@@ -88,7 +88,7 @@ class WebPartTest {
   }
 
   @Test
-  void prefixesShouldBeShownOnlyOnceTheOperatorAllowsIt() throws Exception {
+  void shouldServeKeyPrefixesOnlyWhenEnabled() throws Exception {
     String always = "/prefixes?from=0&to=99999999999";
     server.client().text("MSET", "secret:1", "a", "secret:2", "b");
     await()
@@ -116,7 +116,7 @@ class WebPartTest {
   }
 
   @Test
-  void writesAfterTheLastTimeMarkShouldBeCountedOrReportedAsMissing() throws Exception {
+  void prefixStatsShouldHandleWritesWithoutATimestamp() throws Exception {
     server.client().text("CONFIG", "SET", "http-key-names", "yes");
     Path times = server.directory().resolve("appendonlydir/ledger/times");
     int markBytes = 24;
@@ -151,7 +151,7 @@ class WebPartTest {
   }
 
   @Test
-  void shouldNotBeReadyWhileStuckAtACommandOfItsMaster() throws Exception {
+  void aStuckReplicaShouldNotBeReady() throws Exception {
     try (ScriptedMaster master =
         ScriptedMaster.start(link -> {
           link.shakeHands();
@@ -169,7 +169,7 @@ class WebPartTest {
   }
 
   @Test
-  void shouldNameAFailoverAsTheReasonWhyWritesWait() throws Exception {
+  void readinessShouldReportAFailoverWritePause() throws Exception {
     try (RawReplica _ = RawReplica.sync(server.port())) {
       await().until(() -> server.client().text("INFO", "replication").contains("state=online"));
       server.client().text("SET", "not acknowledged", "by the replica");
@@ -184,7 +184,7 @@ class WebPartTest {
   }
 
   @Test
-  void shouldNotBeReadyForARoleWhoseCommandsItWouldReject() throws Exception {
+  void readinessShouldDependOnTheRequestedRole() throws Exception {
     assertThat(get("/readyz?role=master").body()).isEqualTo("ready\n");
     server.client().text("CLIENT", "PAUSE", 60_000, "WRITE");
     assertThat(get("/readyz").statusCode()).isEqualTo(200);

@@ -112,7 +112,7 @@ abstract class ChartScenarios {
 
   @Test
   @Order(Integer.MAX_VALUE)
-  void shouldSurviveAnUpgradeFromTheFirstChartAndContinueItsBackup() throws Exception {
+  void backupsShouldContinueAfterAChartUpgrade() throws Exception {
     if (release.isInstalled()) {
       release.destroy();
       writer.forget();
@@ -174,7 +174,7 @@ abstract class ChartScenarios {
   }
 
   @Test
-  void shouldServeARenewedCertificateOnEveryPortWithoutARestart() throws Exception {
+  void shouldReloadARenewedCertificateOnEveryPort() throws Exception {
     survives(() -> {
       List<Pod> servers = release.pods("node", "voter");
       Certificate renewed = issuer.renew();

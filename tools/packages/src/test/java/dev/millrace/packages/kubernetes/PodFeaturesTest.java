@@ -21,7 +21,7 @@ class PodFeaturesTest {
   }
 
   @Test
-  void shouldNameEachFieldAndValueThatTheStandInWouldIgnore() throws IOException {
+  void shouldReportEveryUnsupportedPodField() throws IOException {
     assertThat(
             unsupported(
                 """

@@ -42,7 +42,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void aProxyShouldStopWithinItsGracePeriodDespiteAConnectedClient() throws Exception {
+  void aProxyShouldStopInTimeDespiteConnectedClients() throws Exception {
     survives(() -> {
       List<Pod> proxies = release.pods("proxy");
       proxies.forEach(pod -> cluster.client().resource(pod).delete());
@@ -62,7 +62,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void shouldRejectRollingAuthOrTlsChangesButAcceptThemOnAFullRestart() throws Exception {
+  void authAndTlsChangesShouldRequireAFullRestart() throws Exception {
     survives(() -> {
       cluster.putSecret("other", Map.of("password", "other"));
       release.set("auth.existingSecret", "other");
@@ -93,7 +93,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void aPodShouldReportAModeChangeThatConflictsWithItsVolume() throws Exception {
+  void shouldRejectAModeChangeOnAnExistingVolume() throws Exception {
     survives(() -> {
       assertThat(release.set("mode", "single").applyRendered().output()).contains("Forbidden");
       cluster.client().pods().withName(Release.NAME + "-node-0").delete();

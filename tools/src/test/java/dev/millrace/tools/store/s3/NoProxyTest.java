@@ -22,7 +22,7 @@ class NoProxyTest {
         "10.0.0.0/33, 10.0.0.0/x | 10.0.0.0 | false",
         "* | store.example | true"
       })
-  void aHostIsReachedDirectlyIfANameOrARangeCoversIt(String list, String host, boolean isDirect) {
+  void shouldMatchHostsByDomainOrCidrRange(String list, String host, boolean isDirect) {
     assertThat(NoProxy.covers(list, host)).isEqualTo(isDirect);
   }
 }

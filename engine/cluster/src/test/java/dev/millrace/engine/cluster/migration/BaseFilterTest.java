@@ -99,7 +99,7 @@ class BaseFilterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, LARGE})
-  void shouldKeepIdempotencyRecordsAndReleasedEntries(int entries) throws IOException {
+  void shouldMigrateStreamIdempotencyAndXnackState(int entries) throws IOException {
     try (Side from = new Side(RedisVersion.V8_8, 1);
         Side to = new Side(RedisVersion.V8_8, 2)) {
       for (int i = 1; i <= entries; i++) {

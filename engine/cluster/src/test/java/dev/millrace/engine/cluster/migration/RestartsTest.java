@@ -29,7 +29,7 @@ class RestartsTest {
   private static final int SLOT = 3300;
 
   @Test
-  void shouldTakeOverFromAMasterThatRestartsFromAnOlderVolume(@TempDir Path volume)
+  void aReplicaShouldReplaceAMasterRestoredFromOldData(@TempDir Path volume)
       throws IOException {
     try (TwoMasters cluster = new TwoMasters(RestartsTest::withAof, LiveServer::startLean)) {
       ProcessPeer replica = cluster.replica(cluster.first, RestartsTest::withAof);
@@ -79,7 +79,7 @@ class RestartsTest {
 
   @ParameterizedTest
   @CsvSource({"REDIS_8, true", "REDIS_8, false", "VALKEY_9, true", "VALKEY_9, false"})
-  void shouldDeleteAStockMastersPartialImportAfterARestart(LaterPeers stock, boolean hasAof) {
+  void aRestartedReplicaShouldDropPartialImportsOnPromotion(LaterPeers stock, boolean hasAof) {
     Function<String[], ProcessPeer> starter =
         arguments ->
             stock.start(

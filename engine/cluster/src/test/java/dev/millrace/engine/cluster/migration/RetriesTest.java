@@ -8,13 +8,13 @@ class RetriesTest {
   private final Retries retries = new Retries(0);
 
   @Test
-  void shouldFailAtOnceOnAnErrorThatOnlyAnOperatorCanRepair() {
+  void shouldNotRetryPermanentErrors() {
     assertThat(retries.failure("Connection refused", 0, 0)).isNull();
     assertThat(retries.failure("the source refused: -NOPERM no", 0, 0)).contains("NOPERM");
   }
 
   @Test
-  void shouldFailAtOnceOnAMigratingSlotButWaitForANewOwner() {
+  void shouldRetryOnlyTransientSlotErrors() {
     assertThat(retries.failure("-ERR slot 7 is being migrated with MIGRATE", 1, 0)).isNotNull();
     assertThat(retries.failure("-ERR slot 7 is not owned by this node", 1, 0)).isNull();
   }

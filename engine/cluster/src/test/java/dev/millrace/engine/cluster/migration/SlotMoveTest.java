@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class SlotMoveTest {
   @Test
-  void shouldMigrateAllTypesWithoutLosingOrDuplicatingConcurrentWrites() throws Exception {
+  void shouldMigrateAllTypesUnderConcurrentWrites() throws Exception {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       Values.fill(cluster);
       Map<String, String> before = Values.digests(cluster);

@@ -29,7 +29,7 @@ class TwoMastersTest {
   }
 
   @Test
-  void shouldImportFunctionsAndRedirectABlockedReader() {
+  void aMigrationShouldCopyFunctionsAndRedirectBlockedClients() {
     first.text(
         "FUNCTION",
         "LOAD",
@@ -46,7 +46,7 @@ class TwoMastersTest {
   }
 
   @Test
-  void shouldSupportNewerClusterCommandsAndAnnouncedClientAddresses() {
+  void shouldSupportClusterFeaturesNewerThanRedis70() {
     first.text("RPUSH", "b", "x", "y");
     first.text("MSET", "{b}x", 2, "{b}y", 1);
     first.text(
@@ -88,7 +88,7 @@ class TwoMastersTest {
   }
 
   @Test
-  void shouldFailOverBeforeItShutsDown() {
+  void aMasterShouldFailOverBeforeShutdown() {
     ProcessPeer replica = cluster.replica(cluster.first, LiveServer::startLean);
     awaitText(first, "slave", "CLUSTER", "NODES");
     awaitText(second, "slave", "CLUSTER", "NODES");

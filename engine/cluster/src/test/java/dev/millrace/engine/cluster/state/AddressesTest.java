@@ -55,7 +55,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldSendFailWithoutAQuorumAfterTheTimeoutBecauseRedisSendsNoReports() {
+  void shouldSendFailWithoutAQuorumAfterATimeout() {
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     member.failures.displaced(displaced, 3 * Member.TIMEOUT_MILLIS);
 
@@ -72,7 +72,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldAcceptAGossipedAddressUnlessItIsTheReusedAddress() {
+  void shouldIgnoreAGossipedAddressTakenByAnotherNode() {
     gossip(taken, NodeFlag.MASTER);
     assertThat(displaced.hasAddress()).isFalse();
 

@@ -29,7 +29,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldRequestVotesAfterADelayAndWinWithAMajority() {
+  void shouldWinTheElectionWithAMajority() {
     assertThat(member.sentTo(voter)).containsExactly(PacketType.VOTE_REQUEST);
     assertThat(member.lastTo(voter).header().currentEpoch()).isEqualTo(4);
     member.candidacy.votedBy(voter, 4);
@@ -64,7 +64,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldNotReplaceItsMasterWhileStuckAtAnUnsupportedCommand() {
+  void shouldNotPromoteAStuckReplica() {
     member.host.stuck = true;
 
     member.candidacy.votedBy(voter, 4);
@@ -81,7 +81,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldNotVoteAsAMasterInTheEpochInWhichItWasElected() {
+  void aNewMasterShouldNotVoteInItsElectionEpoch() {
     member.candidacy.votedBy(voter, 4);
     member.candidacy.votedBy(other, 4);
     member.votes.asked(cousin, Member.request(cousin, 4, true));
@@ -90,7 +90,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldNotReplaceItsMasterWithDataBeyondTheValidityFactorUnlessForced() {
+  void shouldPromoteAStaleReplicaOnlyWhenForced() {
     member.host.ageMillis = 3_600_000;
     member.candidacy.votedBy(voter, 4);
     member.candidacy.votedBy(other, 4);
@@ -103,7 +103,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldDiscountTheMastersDowntimeFromTheDataAge() {
+  void masterDowntimeShouldNotCountAsReplicaStaleness() {
     member.host.ageMillis = 15_000;
     member.candidacy.votedBy(voter, 4);
     member.candidacy.votedBy(other, 4);
@@ -112,7 +112,7 @@ class CandidacyTest {
   }
 
   @Test
-  void shouldRefuseAPlannedFailoverWhileItIsStaleOrCannotAcceptWrites() {
+  void anUnhealthyReplicaShouldRefuseAManualFailover() {
     master.set(NodeFlag.FAILED, false);
     member.host.obstacle = "its disk is full";
 

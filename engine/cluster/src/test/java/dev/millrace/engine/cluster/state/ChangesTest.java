@@ -80,7 +80,7 @@ class ChangesTest {
   }
 
   @Test
-  void shouldBecomeAReplicaOfTheNodeThatGetsItsLastSlot() {
+  void shouldBecomeAReplicaAfterGivingAwayTheLastSlot() {
     changes.slots().addSlots(0, 2);
     changes.slots().giveSlot(0, other.id());
     assertThat(member.self.isMaster()).isTrue();
@@ -91,7 +91,7 @@ class ChangesTest {
   // Epochs
 
   @Test
-  void shouldAllowSetConfigEpochOnlyOnceAndOnlyOnALoneNode() {
+  void shouldAllowSetConfigEpochOnlyOnAFreshNode() {
     refuses("Invalid config epoch specified: -1", () -> changes.slots().setEpoch(-1));
     refuses(
         "The user can assign a config epoch only when the node does not know any other node.",
@@ -174,7 +174,7 @@ class ChangesTest {
   }
 
   @Test
-  void resetShouldForgetAllNodesAndHardResetShouldChangeTheId() {
+  void onlyAHardResetShouldChangeTheNodeId() {
     changes.slots().addSlots(0);
     changes.reset(false);
     assertThat(member.known.nodes.all()).containsExactly(member.self);
@@ -186,7 +186,7 @@ class ChangesTest {
   }
 
   @Test
-  void shouldAcceptForgettingANodeThatGossipHasRemovedAlready() {
+  void forgetShouldSucceedForAnAlreadyBannedNode() {
     member.known.nodes.ban(UNKNOWN_ID, 2);
     changes.forget(UNKNOWN_ID);
     assertThat(member.known.nodes.forgotten()).containsEntry(UNKNOWN_ID, 2L);

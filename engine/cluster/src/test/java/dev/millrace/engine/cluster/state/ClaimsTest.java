@@ -27,7 +27,7 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldKeepTheOwnerOfAnUnclaimedSlotUntilAnotherNodeClaimsIt() {
+  void shouldReassignAnAbandonedSlotOnlyWhenClaimed() {
     member.claims.heard(old, 5, Member.slots(2));
     assertThat(slots.owner(1)).isEqualTo(old);
     member.claims.heard(claimant, 4, Member.slots(1, 3));
@@ -42,7 +42,7 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldBecomeAReplicaOfTheNodeThatTookAllItsSlots() {
+  void shouldBecomeAReplicaAfterLosingAllSlots() {
     member.has(member.self, 1, 7, 8);
     member.claims.heard(claimant, 6, Member.slots(3, 7));
     assertThat(member.self.isMaster()).isTrue();
@@ -79,7 +79,7 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldRememberAcrossARestartThatASlotIsNoLongerClaimed() throws NodesFileException {
+  void shouldRememberAbandonedSlotsAcrossARestart() throws NodesFileException {
     Member witness = new Member("a");
     Node former = witness.master("b", 9, 1, 2, 3, 4);
 

@@ -36,7 +36,7 @@ class DurableStateTest {
   }
 
   @Test
-  void shouldAlsoWaitForACriticalChangeMadeDuringAWrite() {
+  void shouldHoldMessagesUntilTheLatestChangeIsSaved() {
     promise("first");
     promise("second");
     assertThat(world.written).isEqualTo("first");
@@ -55,7 +55,7 @@ class DurableStateTest {
   }
 
   @Test
-  void shouldHoldMessagesAndRetryEverySecondWhileTheDiskFails() {
+  void shouldRetryAFailedSaveEverySecond() {
     promise("first");
     world.endWrite("No space left");
     world.written = "";

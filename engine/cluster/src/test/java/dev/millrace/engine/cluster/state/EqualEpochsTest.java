@@ -31,7 +31,7 @@ class EqualEpochsTest {
   }
 
   @Test
-  void shouldFollowItsOwnReplicaIfElectedInTheSameEpoch() {
+  void aPromotedReplicaShouldWinAnEpochTie() {
     Node successor = member.replica("b", member.self);
 
     claimedBy(successor, "b", 7);
@@ -41,7 +41,7 @@ class EqualEpochsTest {
   }
 
   @Test
-  void shouldKeepItsSlotAgainstAReplicaThatClaimsAnOlderEpoch() {
+  void shouldIgnoreASlotClaimWithAnOlderEpoch() {
     claimedBy(member.replica("b", member.self), "b", 6);
 
     assertThat(member.known.slots.owner(1)).isSameAs(member.self);

@@ -44,7 +44,7 @@ class HandoffsTest {
   }
 
   @Test
-  void shouldClaimOnlyAfterAMajorityHasSeenAllReservedEpochs() {
+  void shouldClaimSlotsOnlyAfterAMajorityConfirmsTheEpoch() {
     handoffs.reserveEpochs();
     assertThat(claim()).isFalse();
     answer(third);
@@ -58,7 +58,7 @@ class HandoffsTest {
   }
 
   @Test
-  void shouldClaimOnlyAfterItsReplicaHasTheCopy() {
+  void shouldClaimSlotsOnlyAfterImportedKeysAreReplicated() {
     member.replica("d", member.self);
     member.host.replicasOffset = 99;
     reserveEpochs();
@@ -70,7 +70,7 @@ class HandoffsTest {
   }
 
   @Test
-  void shouldRecheckAllMastersIfTheSourceMayHaveFencedTheClaim() {
+  void shouldRecheckSlotOwnershipAfterTheSourceEpochRises() {
     long epoch = reserveEpochs();
     assertThat(claim()).isTrue();
     answer(third);
@@ -87,7 +87,7 @@ class HandoffsTest {
   }
 
   @Test
-  void shouldPauseForOneImporterAtATime() {
+  void shouldAllowOneSlotHandoffAtATime() {
     handoffs.pause(1, Member.slots(0), 1_000);
 
     assertThatThrownBy(() -> handoffs.pause(2, Member.slots(1), 1_000))
@@ -96,7 +96,7 @@ class HandoffsTest {
   }
 
   @Test
-  void shouldNotOutrankALaterElectionWhenItsPauseExpires() {
+  void anExpiredHandoffShouldNotOverrideANewerElection() {
     handoffs.pause(1, Member.slots(0), 1_000);
     handoffs.reserve(1, 4, 1_000);
     member.known.heardOf(7);

@@ -27,7 +27,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldPauseWritesAndSetThePausedFlagDuringAManualFailover() {
+  void shouldPauseWritesDuringAManualFailover() {
     Node replica = member.replica("b", member.self);
     handover.askedBy(replica, Objects.requireNonNull(replica.to()));
     assertThat(member.host.holdsWrites).isTrue();
@@ -77,7 +77,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldNotFailOverIfTheMasterMayHaveRestartedSinceItsReply() {
+  void shouldNotFailOverOnAnOutdatedMasterReply() {
     beginAsReplica();
     long askedMillis = member.world.now();
     member.world.pass(1_800);
@@ -110,13 +110,13 @@ class HandoverTest {
   }
 
   @Test
-  void shouldBeReadyAtOnceWhenItIsForced() {
+  void aForcedFailoverShouldBeReadyImmediately() {
     handover.force();
     assertThat(handover.isReady()).isTrue();
   }
 
   @Test
-  void shouldBeReadyAlthoughTheShardHasBeenIdle() {
+  void shouldAllowFailoverOfAnIdleShard() {
     member.host.silenceMillis = 9_000;
     beginAsReplica();
     masterPausedAt(0);
@@ -124,7 +124,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldRefuseAManualFailoverOfAStuckReplicaUnlessItIsATakeover() {
+  void onlyTakeoverShouldPromoteAStuckReplica() {
     member.roles.follow(member.master("b", 1, 1));
     member.host.stuck = true;
     assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED))

@@ -28,7 +28,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldPauseTheMasterOnceAndAskForVotes() {
+  void shouldStartAFailoverWhenTheMasterLostData() {
     requireNonNull(master.to()).answers++;
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
 
@@ -66,7 +66,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldRollBackForANewMasterEvenAcrossARestart() throws NodesFileException {
+  void shouldAcceptOlderDataFromANewMaster() throws NodesFileException {
     member.roles.follow(voter);
 
     assertThat(data.checked(voter.id(), Finding.BEHIND)).isFalse();
@@ -75,7 +75,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldAcceptTheOlderDataAfterClusterReplicate() {
+  void clusterReplicateShouldAcceptAStaleMaster() {
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
 
     member.changes.replicate(master.id());
@@ -98,7 +98,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldAcceptARecoveredMasterUnlessItWasSeenEmpty() {
+  void shouldKeepRejectingAMasterThatRestartedEmpty() {
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
     assertThat(data.checked(master.id(), Finding.INTACT)).isFalse();
 
@@ -119,7 +119,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldReplaceARestoredMasterEvenIfItsFormerMasterWasRemoved() {
+  void shouldReplaceARestoredMasterThatFollowsARemovedNode() {
     Node removed = member.master("d", 1);
     member.known.forget(removed);
 
@@ -132,7 +132,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldNotFollowItsMasterIntoAnotherShardWhileItsKeysHaveNoOwner() {
+  void shouldNotChangeShardsWhileHoldingOrphanedKeys() {
     member.host.slotsWithKeys.set(1);
     member.answeredAsReplica(master, voter, 6, 2);
     member.roles.lookAtMaster();
@@ -171,7 +171,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldNotReplaceAMasterForOneDelayedPacket() {
+  void oneDelayedPacketShouldNotTriggerAFailover() {
     member.answeredAsReplica(master, member.self, 1);
     pass(30_000);
 

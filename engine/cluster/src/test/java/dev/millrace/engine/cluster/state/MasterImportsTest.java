@@ -47,7 +47,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void shouldKeepSlotsThatItOwnsOrImportsKeyByKey() {
+  void promotionShouldKeepOwnedAndImportingSlots() {
     imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 1 3");
     member.known.openSlots.masterImports(2, source.id());
 
@@ -68,7 +68,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void shouldTakeTheImportsFromTheRdbOfAFullSync() {
+  void shouldLoadUnfinishedImportsFromAFullSync() {
     imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 2");
 
     imports.fullSynced(Map.of("slot-import:two", "3-4 6-6"));

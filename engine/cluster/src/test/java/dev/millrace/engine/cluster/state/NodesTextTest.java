@@ -120,7 +120,7 @@ class NodesTextTest {
   }
 
   @Test
-  void shouldKeepShardIdsAndBothPortsOfAFileOfRedis72() throws NodesFileException {
+  void shouldPreserveRedis72ShardIdsAndTlsPorts() throws NodesFileException {
     String later =
         FILE.replace("@17004 ", "@17004,,tls-port=8004,shard-id=" + "5".repeat(40) + " ");
     Knowledge known = read(new NodesText(read(later), false).file());

@@ -12,7 +12,7 @@ class OpenSlotsTest {
   private final Node other = member.master("c", 6, 3);
 
   @Test
-  void shouldContinueItsMastersMigrationsWhenPromoted() {
+  void aPromotedReplicaShouldContinueSlotMigrations() {
     member.roles.follow(failed);
     member.known.openSlots.masterMigrates(1, other.id());
     member.known.openSlots.masterMigrates(2, other.id());

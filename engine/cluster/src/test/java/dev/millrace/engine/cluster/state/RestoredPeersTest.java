@@ -32,7 +32,7 @@ class RestoredPeersTest {
   }
 
   @Test
-  void shouldAcceptAFailoverAMovedSlotAndAnEmptiedMasterThatBecameAReplica() {
+  void shouldNotMistakeTopologyChangesForARestore() {
     assertThat(forgotten("c", 6, Member.slots(1, 2))).isZero();
     assertThat(forgotten("", 5, Member.slots(1))).isZero();
     assertThat(forgotten("c", 1, Member.slots(3))).isZero();

@@ -15,7 +15,7 @@ class RolesTest {
   private final Node other = member.master("c", 2, 2);
 
   @Test
-  void shouldFollowTheNewMasterWhenItsMasterBecomesAReplica() {
+  void shouldFollowTheSuccessorOfADemotedMaster() {
     member.roles.follow(master);
     member.roles.lookAtMaster();
     assertThat(member.self.master()).isEqualTo(master);
@@ -95,7 +95,7 @@ class RolesTest {
   }
 
   @Test
-  void shouldTryToReplaceAnEmptiedMasterUntilClusterReplicate() {
+  void shouldStartAFailoverWhenTheMasterRestartsEmpty() {
     Member replica = new Member("a");
     Node master = replica.master("b", 1, 1);
     replica.roles.follow(master);

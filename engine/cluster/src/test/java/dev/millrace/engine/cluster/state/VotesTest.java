@@ -69,7 +69,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldNotVoteForASiblingWithinTwoNodeTimeouts() {
+  void shouldVoteOncePerShardWithinTwoNodeTimeouts() {
     requestVote(replica, 4);
     voter.world.pass(2 * Member.TIMEOUT_MILLIS - 1);
     requestVote(sibling, 5);
@@ -88,7 +88,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldNotVoteForAMasterOrAReplicaWithAnUnknownMaster() {
+  void shouldVoteOnlyForReplicasOfKnownMasters() {
     requestVote(other, 4);
     sibling.follows(null);
     requestVote(sibling, 4);

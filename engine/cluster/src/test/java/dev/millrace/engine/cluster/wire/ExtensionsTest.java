@@ -29,7 +29,7 @@ class ExtensionsTest {
   }
 
   @Test
-  void shouldSendAllExtensionsToAMillracePeerByTheThirdPacket() {
+  void millracePeersShouldNegotiateAllExtensions() {
     Dialect heard = Dialect.UNKNOWN;
     for (int packet = 0; packet < 2; packet++) {
       heard = transmitted(ALL.limitedTo(heard)).dialect();
@@ -38,7 +38,7 @@ class ExtensionsTest {
   }
 
   @Test
-  void shouldSendOnlyTheHostNameToRedis70AndNoClientAddressToRedis8() {
+  void shouldSendRedisPeersOnlySupportedExtensions() {
     assertThat(ALL.limitedTo(Extensions.ofHostname("").dialect()))
         .isEqualTo(Extensions.ofHostname("a.example"));
     Extensions ofRedis8 = new Extensions(true, Profile.NONE, "c".repeat(40), Map.of(), true);

@@ -32,7 +32,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldLetOnlyOneNodeBootstrapAGroupAndAcceptItsRetry() {
+  void shouldLetOnlyOneNodeBootstrapAGroup() {
     assertThat(lead(2, A)).isFalse();
     assertThat(lead(1, A)).isTrue();
     assertThat(lead(1, A)).isTrue();
@@ -41,7 +41,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldElectOnlyMembersAndOneLeaderPerEpoch() {
+  void shouldElectOneInSyncReplicaPerEpoch() {
     assertThat(lead(1, A)).isTrue();
     assertThat(lead(2, B)).isFalse();
     assertThat(admit(A, group().version(), B)).isTrue();
@@ -57,7 +57,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldRecordCandidateOffsetsOnlyForMembersInTheCurrentEpoch() {
+  void shouldRecordOffsetsOnlyOfEligibleCandidates() {
     assertThat(lead(1, A)).isTrue();
     assertThat(admit(A, group().version(), B)).isTrue();
     assertThat(register.decide(new Proposal.Stand("g", "id", 1, "b", 7)).granted()).isTrue();
@@ -139,7 +139,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldElectNoMemberThatLacksTheRecordedCommitOffset() {
+  void shouldNotElectANodeBehindTheCommitOffset() {
     Group led =
         Objects.requireNonNull(register.decide(new Proposal.Lead("h", "id", 1, A, false)).group());
     Proposal checkpoint = new Proposal.Checkpoint("h", "id", led.version(), A, 100);
@@ -154,7 +154,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldReadTheSnapshotOfAReleaseWithoutCommitOffsets() {
+  void shouldLoadOldSnapshotsWithoutCommitOffsets() {
     register.restore(List.of("old id 3 12884901889 a 2 a:1 2 a a:1 b b:1 b 77"));
     Group group = Objects.requireNonNull(register.find("old"));
     assertThat(group.members()).containsOnlyKeys("a", "b");

@@ -98,7 +98,7 @@ class MarksTest {
   }
 
   @Test
-  void theGroupClockShouldNotJumpAheadOnFailoverDespiteClockSkew() {
+  void theExpiryClockShouldNotJumpAheadOnFailover() {
     SplittableRandom random = new SplittableRandom(7);
     Node leader = new Node();
     leader.commit = 0;
@@ -125,7 +125,7 @@ class MarksTest {
   }
 
   @Test
-  void marksReplayedAtStartupShouldNotSetTheClockBack() {
+  void aofReplayShouldNotSetTheExpiryClockBack() {
     Node restarted = new Node();
     restarted.isLinkUp = false;
     restarted.marks.received(new Mark("a", trueMillis - HOUR, 5));
@@ -142,7 +142,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldAdoptTheLeadersClockWhenItIsSetBack() {
+  void shouldFollowABackwardJumpOfTheLeadersClock() {
     Node follower = new Node();
     follower.clock.set(trueMillis);
     trueMillis += 4000;
@@ -165,7 +165,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldAnnounceACommitAtTheNextTickAndOnlyOnce() {
+  void shouldAnnounceEachCommitOffsetOnce() {
     Node leader = new Node();
     leader.end = 9;
     leader.commit = 0;
@@ -177,7 +177,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldDiscardHeldMessagesWhenAnotherNodeLeadsButNotWhenElected() {
+  void shouldDropUncommittedMessagesWhenAnotherNodeIsElected() {
     Node node = new Node();
     node.end = 20;
     node.marks.received(new Mark("a", trueMillis, 5));
@@ -193,14 +193,14 @@ class MarksTest {
   }
 
   @Test
-  void shouldKeepTheLagAcrossARestart(@TempDir Path directory) throws IOException {
+  void shouldPersistTheExpiryClockLag(@TempDir Path directory) throws IOException {
     assertThat(ClockFile.in(directory).read()).isZero();
     ClockFile.in(directory).write(HOUR);
     assertThat(ClockFile.in(directory).read()).isEqualTo(HOUR);
   }
 
   @Test
-  void shouldHoldTheExpiryClockAtTheLastMarkWhenFollowerReadsAreOn() {
+  void followerReadsShouldUseTheLeadersLastTimestamp() {
     Node leader = new Node();
     Node follower = new Node();
     leader.commit = 0;

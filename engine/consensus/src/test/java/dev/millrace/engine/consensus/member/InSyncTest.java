@@ -57,7 +57,7 @@ class InSyncTest {
   }
 
   @Test
-  void commitsShouldWaitForAFollowerFromBeforeAdmissionUntilAfterDismissal() {
+  void commitsShouldWaitForJoiningAndLeavingFollowers() {
     host.followers.add(b);
     requestAck();
     acknowledge(host.end);
@@ -87,7 +87,7 @@ class InSyncTest {
    * After a lease expires, another node may have become the leader, so local reads may be stale.
    */
   @Test
-  void shouldCommitNothingAfterAMembersLeaseExpires() {
+  void shouldCommitNothingAfterALeaseExpires() {
     admitB();
     long committed = host.end;
     host.pass(999);

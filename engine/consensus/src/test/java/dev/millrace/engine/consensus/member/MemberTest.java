@@ -109,7 +109,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldLogWhyItChangesItsState() {
+  void shouldLogTheReasonForEachStateChange() {
     followOther();
     Member member = node("id");
     confirm(member);
@@ -157,7 +157,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldLeadAfterARestartOnlyIfNoMemberReportsAHigherOffset() {
+  void aRestartedNodeShouldLeadOnlyWithTheHighestOffset() {
     followOther();
     report("other", 10);
     Member member = restarted(50);
@@ -176,7 +176,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldBypassAnAbsentMemberAfterATimeoutAndRecordTheBypass() {
+  void anElectionShouldBypassAnAbsentNodeAfterATimeout() {
     followOther();
     Member member = restarted(50);
     ticks(member, 300);
@@ -203,7 +203,7 @@ class MemberTest {
   }
 
   @Test
-  void aBypassedNodeShouldKeepWritesThatTheNewLeaderLacks() {
+  void aNodeThatMissedAnElectionShouldKeepNewerWrites() {
     electOtherWithoutThisNode(49);
     Member member = restarted(50);
     ticks(member, 30);
@@ -216,7 +216,7 @@ class MemberTest {
   }
 
   @Test
-  void aBypassedNodeShouldFollowALeaderThatHasAllItsWrites() {
+  void aReturningNodeShouldFollowAnUpToDateLeader() {
     electOtherWithoutThisNode(50);
     Member member = restarted(50);
     ticks(member, 3);
@@ -256,7 +256,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldJoinIfTheLeaderAlreadyHasItsData() {
+  void shouldJoinWhenLocalDataMatchesTheLeader() {
     propose(new Proposal.Lead("g", "id", 1, OTHER, false));
     host.hasKeys = true;
     host.verdict = Verdict.OK;
@@ -291,7 +291,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldRecreateTheGroupWhileLeadingWhenAllVotersHaveLostIt() {
+  void aForcedTakeoverOnTheLeaderShouldRestoreVoterState() {
     Member member = node("");
     ticks(member, 15);
     String id = group().id();
@@ -302,7 +302,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldNotFollowVotersThatAreBehindItsOwnEpoch() {
+  void shouldIgnoreVotersWithAStaleEpoch() {
     followOther();
     ticks(new Member("g", 1_000, new NodeIdentity("self", 1, "id", 5), host, voters), 30);
     assertThat(host.followed).isEmpty();
@@ -322,7 +322,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldRejectForeignNodesDuplicateIdsAndHigherCommitOffsets() {
+  void theLeaderShouldRejectIncompatibleFollowers() {
     host.end = 50;
     host.durable = 50;
     Member member = node("");

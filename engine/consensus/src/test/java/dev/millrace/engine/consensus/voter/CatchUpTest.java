@@ -29,7 +29,7 @@ class CatchUpTest {
   }
 
   @Test
-  void shouldBootstrapTheRaftGroupOnlyWithAMajorityOfEmptyVoters() {
+  void bootstrapShouldRequireAMajorityOfEmptyVoters() {
     VoterReport absent = VoterReport.of(C, UNREACHABLE);
     assertThat(isComplete(-1, report(B, CANDIDATE, -1), absent)).isTrue();
     assertThat(isComplete(-1, VoterReport.of(B, UNREACHABLE), absent)).isFalse();
@@ -37,7 +37,7 @@ class CatchUpTest {
   }
 
   @Test
-  void shouldVoteOnlyForTheLongestLogAndOnlyWhenAllReply(@TempDir Path directory)
+  void aWipedVoterShouldVoteOnlyForTheLongestLog(@TempDir Path directory)
       throws IOException {
     CatchUp catchUp = new CatchUp(directory);
     VoterReport own = report(A, CANDIDATE, -1);
@@ -50,13 +50,13 @@ class CatchUpTest {
   }
 
   @Test
-  void shouldVoteOnceItHasTheLeadersLog() {
+  void shouldVoteAfterCatchingUpWithTheLeader() {
     assertThat(isComplete(8, report(B, LEADER, 9), report(C, FOLLOWER, 5))).isFalse();
     assertThat(isComplete(9, report(B, LEADER, 9), VoterReport.of(C, UNREACHABLE))).isTrue();
   }
 
   @Test
-  void shouldFinishCatchingUpAtTheLeadersFirstReportedIndex(@TempDir Path directory)
+  void shouldKeepTheCatchUpTargetIndexFixed(@TempDir Path directory)
       throws IOException {
     CatchUp catchUp = new CatchUp(directory);
 

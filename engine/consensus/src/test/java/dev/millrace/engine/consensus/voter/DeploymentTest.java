@@ -53,7 +53,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldRefuseAnotherDeploymentEvenWithTheSameNamesAndLogThatOnce() {
+  void shouldRejectCallsFromAnotherDeployment() {
     ownId = "ours";
     assertThat(append(B, "ours")).isEqualTo(Code.OK);
     assertThat(append(B, "theirs")).isEqualTo(Code.PERMISSION_DENIED);
@@ -69,7 +69,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldServeListedVotersAtOnceWhileNoneHasAnId() {
+  void shouldAcceptConfiguredVotersBeforeADeploymentIdExists() {
     assertThat(append(C, NONE)).isEqualTo(Code.OK);
     assertThat(append(STRANGER, NONE)).isEqualTo(Code.ABORTED);
   }
@@ -87,7 +87,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldAcceptACallWithoutAnIdOnlyFromAVoterVerifiedToHaveNoId() {
+  void shouldVerifyCallersThatSendNoDeploymentId() {
     ownId = "ours";
     assertThat(append(B, NONE)).isEqualTo(Code.ABORTED);
     deployment.replied(B, "ours");
@@ -102,7 +102,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldNotProposeAnIdWhileAVoterMayRunAnOlderRelease() {
+  void shouldProposeNoDeploymentIdUntilAllVotersAreUpgraded() {
     deployment.replied(B, NONE);
     assertThat(deployment.idToPropose(others(VoterState.UNREACHABLE), false)).isNull();
     assertThat(deployment.idToPropose(others(VoterState.UNREACHABLE), true)).isNotEmpty();
@@ -114,7 +114,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldReproposeTheExistingIdInsteadOfCreatingASecondId() {
+  void shouldReuseAnExistingDeploymentId() {
     deployment.replied(B, "ours");
     deployment.replied(C, NONE);
     assertThat(deployment.idToPropose(others(VoterState.FOLLOWER), false)).isNull();
@@ -125,7 +125,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldNotTakeTheListOfVotersFromAForeignVoterAtStartup() {
+  void shouldIgnoreTheVoterListOfAnotherDeployment() {
     assertThat(OtherVoters.known(ALL, A, _ -> List.of(STRANGER))).isEmpty();
     assertThat(OtherVoters.known(ALL, A, Map.of(B, List.of(B, STRANGER), C, ALL)::get))
         .isEqualTo(ALL);
@@ -135,7 +135,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldLogANameThatDoesNotResolveOncePerOutage() {
+  void shouldLogDnsFailuresOncePerOutage() {
     for (int outage = 0; outage < 2; outage++) {
       faults.unresolved(B);
       faults.unresolved(B);

@@ -14,7 +14,7 @@ class MembershipRulesTest {
   private static final ReplicaOf C = new ReplicaOf("127.0.0.1", 3);
 
   @Test
-  void shouldRejectAnAliasOfAVoterButAllowARepeatedAdd() {
+  void shouldRejectAnAliasOfAnExistingVoter() {
     OwnAddress.Resolver resolver = _ -> InetAddress.getLoopbackAddress();
     assertThatThrownBy(() ->
             MembershipRules.requireNoAlias(new ReplicaOf("alias", 2), List.of(A, B), resolver))

@@ -44,7 +44,7 @@ class OwnAddressTest {
   }
 
   @Test
-  void shouldReportUnresolvedNamesWhenItsOwnAddressIsNotListed() {
+  void shouldListUnresolvedHostNamesInTheError() {
     assertThatThrownBy(() -> boundTo("*").among(List.of(new ReplicaOf("stopped", 7)), List.of(7)))
         .hasMessageContaining("do not resolve: [stopped]");
   }

@@ -50,7 +50,7 @@ class RaftPortGuardTest {
   }
 
   @Test
-  void shouldServeAVoterOfAnEarlierReleaseWithoutThePasswordUntilItIsUpgraded() {
+  void shouldExemptOlderReleasesFromAuthentication() {
     RaftPortGuard guarded = guard(true, "secret");
     InetSocketAddress elsewhere = new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 1);
     isOtherVoterEarlier = true;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  */
 class PiecesTest {
   @Test
-  void anEditShouldReplaceOnlyThePieceThatItTouches() {
+  void anEditShouldReplaceOnlyTheAffectedBlocks() {
     try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart())) {
       runner.wire(
           "JSON.SET", "k", "$", "{\"l\":[" + "\"element\",".repeat(100_000) + "0],\"z\":1}");
@@ -35,7 +35,7 @@ class PiecesTest {
   }
 
   @Test
-  void repeatedSearchesShouldStopPassingThePiecesOfALargeSibling() {
+  void repeatedLookupsShouldNotRescanALargeSibling() {
     Budget budget = new Budget();
     Document document = new Document(budget);
     try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart())) {

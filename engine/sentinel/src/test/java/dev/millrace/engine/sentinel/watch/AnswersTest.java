@@ -154,7 +154,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldAuthenticateToPeersWithSentinelPassOrItsOwnPassword() {
+  void shouldPreferSentinelPassForPeerAuthentication() {
     world.password = "shared";
     FakeServer peer = world.peer("10.0.1.1", "m");
     world.pass(500);

@@ -112,7 +112,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldRefuseWhereThereIsNoReplicaToPromote() {
+  void shouldRefuseFailoverWithoutAPromotableReplica() {
     replica.stop();
     world.pass(500);
     assertThat(world.ask("failover", "m"))

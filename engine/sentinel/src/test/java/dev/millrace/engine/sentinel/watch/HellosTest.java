@@ -122,7 +122,7 @@ class HellosTest {
   }
 
   @Test
-  void shouldAbortAFailoverOnAHelloWithAHigherConfigEpoch() {
+  void aHigherConfigEpochShouldAbortAFailover() {
     FakeServer master = world.server("10.0.0.1", 6379);
     world.server("10.0.0.2", 6379).follow(master);
     world.pass(1_500);

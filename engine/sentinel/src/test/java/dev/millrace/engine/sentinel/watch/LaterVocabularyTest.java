@@ -19,7 +19,7 @@ class LaterVocabularyTest {
   }
 
   @Test
-  void shouldUnderstandPrimaryAsMaster() {
+  void shouldAcceptPrimaryAsAnAliasOfMaster() {
     sentinel.configure(
         List.of(
             List.of("monitor", "m", "10.0.0.1", "6379", "2"),
@@ -32,7 +32,7 @@ class LaterVocabularyTest {
   }
 
   @Test
-  void shouldSetNoOptionIfOneOfSeveralIsInvalid() {
+  void configSetShouldBeAtomic() {
     Reply before = ask("config get announce-* loglevel");
     assertThat(ask("config set announce-port 9 loglevel loud")).isInstanceOf(Reply.Failure.class);
     assertThat(ask("config set announce-port 9 announce-port 8")).isInstanceOf(Reply.Failure.class);

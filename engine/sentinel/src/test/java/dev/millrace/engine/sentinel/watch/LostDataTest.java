@@ -78,17 +78,17 @@ class LostDataTest {
   }
 
   @Test
-  void shouldDemoteAMasterThatReturnedEmptyAndTookWritesDuringItsFailover() {
+  void shouldDemoteAMasterThatRestartedEmptyDuringFailover() {
     assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:1 " + SAVES)).isTrue();
   }
 
   @Test
-  void shouldNotDemoteAFormerMasterThatWouldNotSaveItsNewWrites() {
+  void shouldNotDemoteAServerThatWouldLoseWrites() {
     assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:1")).isFalse();
   }
 
   @Test
-  void shouldFailOverFromAnUnrelatedServerRegardlessOfItsKeyCount() {
+  void shouldFailOverWhenTheMasterHasUnrelatedData() {
     full.more = "# Keyspace\r\ndb0:keys=100,expires=0\r\n";
     full.answers.put(
         "SLAVEOF",
@@ -109,7 +109,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldNotDemoteAServerWithUnrelatedDataAtTheOldMasterAddress() {
+  void shouldNotDemoteAServerWithUnrelatedData() {
     assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:2 " + SAVES)).isFalse();
   }
 
@@ -127,7 +127,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldKeepAMasterWithANewReplicationIdButASimilarKeyCount() {
+  void shouldKeepARestartedMasterWithASimilarKeyCount() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0,avg_ttl=0\r\ndb3:keys=200,expires=0\r\n";
     full.more = keys;
     emptied.more = keys;
@@ -181,7 +181,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldSendMillraceGuardToMillraceReplicasOnly() {
+  void shouldSendTheGuardCommandOnlyToMillraceReplicas() {
     full.more = "millrace_version:0.1.0\r\n";
     world.pass(10_000);
     assertThat(full.heard).contains("MILLRACE GUARD 20000");
@@ -193,7 +193,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldKeepAMillraceMasterThatImportedTheStockMastersAof() {
+  void shouldKeepAMasterMigratedFromRedisToMillrace() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0\r\n";
     full.more = keys;
     emptied.more = keys;

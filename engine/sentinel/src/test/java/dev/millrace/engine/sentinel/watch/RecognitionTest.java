@@ -53,7 +53,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldSendAnUnrelatedServerNothingAndHideItFromClients() {
+  void shouldTreatAnUnrelatedServerAsDown() {
     replace(MILLRACE, MILLRACE + keys(100));
     assertThat(isReconfigured()).isFalse();
     assertThat(there.heard).allMatch(command -> command.matches("(CLIENT SETNAME|SUBSCRIBE) .*"));
@@ -71,7 +71,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldAcceptAnUnrelatedServerOnceAnOperatorMakesItAReplica() {
+  void shouldAcceptAnUnrelatedServerAfterManualReplicaof() {
     replace(MILLRACE, MILLRACE + keys(100));
     world.pass(12_000);
     there.follow(master);
@@ -80,7 +80,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldFindTheReplicaWhenItsHostNameResolvesToANewAddress() {
+  void shouldFindAReplicaAfterADnsChange() {
     replace(MILLRACE, MILLRACE + keys(100));
     world.pass(12_000);
     FakeServer moved = world.server("10.0.0.9", 6379);
@@ -124,7 +124,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldRecognizeAServerByAReplicationIdThatInfoNoLongerShows() {
+  void shouldRecognizeAServerByAnOlderReplicationId() {
     replace(MILLRACE, MILLRACE + "master_replids_known:3\r\n" + keys(100));
     there.answer("MILLRACE", new Reply.Items(List.of(new Reply.Text(OURS), new Reply.Number(7))));
     assertThat(isReconfigured()).isTrue();

@@ -77,7 +77,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
-  void shouldUseTheMajorityReplicationIdIfTheMastersIsUnknown() {
+  void shouldFallBackToTheMostCommonReplicationId() {
     master.history = "0".repeat(40);
     second.history = "c".repeat(40);
     second.offset = 9_000_000;

@@ -85,7 +85,7 @@ class ScriptsTest {
   }
 
   @Test
-  void shouldRunAtMostSixteenScriptsAndDropTheOldestWhenTheQueueIsFull() {
+  void shouldLimitRunningAndQueuedScripts() {
     for (int i = 0; i < 300; i++) {
       call("/" + i);
     }

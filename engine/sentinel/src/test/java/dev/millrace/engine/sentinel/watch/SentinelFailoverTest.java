@@ -153,7 +153,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldFinishAtTheFailoverTimeoutEvenIfReplicasAreStillSyncing() {
+  void shouldStopWaitingForReplicasAtTheFailoverTimeout() {
     FakeServer third = world.server("10.0.0.4", 6379).follow(master);
     world.pass(11_000);
     replaceMaster();
@@ -207,7 +207,7 @@ class SentinelFailoverTest {
   }
 
   @Test
-  void shouldNeitherPromoteAStuckReplicaNorWaitForItsLink() {
+  void aFailoverShouldSkipAStuckReplica() {
     second.more = "repl_stuck:1\r\nslave_priority:0\r\n";
     second.isLinkUp = false;
     master.stop();

@@ -56,7 +56,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void aReplicaThatIsOlderThanTenDownAfterPeriodsIsNotPromoted() {
+  void shouldNotPromoteAVeryStaleReplica() {
     reportAge(53);
     loseMaster();
 
@@ -64,7 +64,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void aReplicaWithinThatThresholdIsPromotedEvenIfItIsStaleForReads() {
+  void shouldPromoteASlightlyStaleReplica() {
     reportAge(25);
     loseMaster();
 
@@ -72,7 +72,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void aStockReplicaIsJudgedByTheLagThatItsMasterReported() {
+  void shouldNotPromoteALaggingStockReplica() {
     masterReports("slave0:ip=10.0.0.2,port=6379,state=online,offset=1000,lag=0,lag_seconds=53");
     loseMaster();
 
@@ -80,7 +80,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void aStockReplicaThatReturnedAfterItsMastersLastReportIsJudgedByItsAbsence() {
+  void shouldNotPromoteAStockReplicaAfterALongDisconnect() {
     masterReports("absent_replica0:ip=10.0.0.2,port=6379,offset=1000,absent_seconds=47");
     loseMaster();
 
@@ -88,7 +88,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void aStockReplicaThatHasCaughtUpSinceThatReportIsPromoted() {
+  void shouldPromoteAStockReplicaThatHasCaughtUp() {
     masterReports("slave0:ip=10.0.0.2,port=6379,state=online,offset=1000,lag=0,lag_seconds=53");
     replica.offset = 9_000;
     loseMaster();
@@ -97,7 +97,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void aPlannedFailoverChoosesNoStaleReplica() {
+  void aManualFailoverShouldSkipStaleReplicas() {
     reportAge(25);
     world.pass(12_000);
 
@@ -106,7 +106,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void aReplicaThatCannotAcceptWritesIsPromotedOnlyIfTheMasterIsDown() {
+  void shouldPromoteAnUnwritableReplicaOnlyAfterMasterFailure() {
     replica.more = fields("replica_write_obstacle:maxmemory");
     world.pass(12_000);
     assertThat(world.ask("failover", "m")).isInstanceOf(Reply.Failure.class);
@@ -116,7 +116,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void aPlannedFailoverIsAbortedIfTheMasterFindsTheReplicaUnfit() {
+  void shouldAbortFailoverIfTheMasterRejectsTheReplica() {
     master.answer("FAILOVER", new Reply.Failure("ERR FAILOVER target replica is not ready: …"));
     world.pass(3_000);
 

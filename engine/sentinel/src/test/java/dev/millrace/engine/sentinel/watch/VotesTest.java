@@ -52,7 +52,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldNotAnswerBeforeItsVoteIsOnDisk() {
+  void shouldPersistAVoteBeforeReplying() {
     world.isDiskSlow = true;
     List<Reply> answers = new ArrayList<>();
     List<String> question = List.of("is-master-down-by-addr", "10.0.0.1", "6379", "1", ONE);
@@ -85,7 +85,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldAskForVotesOnlyOnceItsEpochIsOnDisk() {
+  void shouldPersistTheEpochBeforeRequestingVotes() {
     FakeServer peer = world.peer("10.0.1.1", "m").watch(true);
     world.pass(500);
     world.isDiskSlow = true;

@@ -42,7 +42,7 @@ class NetworkTest {
   }
 
   @Test
-  void shouldCloseExistingAndRefuseNewConnectionsToADeadProcess() {
+  void connectionsToADeadProcessShouldFail() {
     Caller early = new Caller(network, server);
     assertThat(early.ask("PING")).isEqualTo("PONG");
     server.kill();
@@ -63,7 +63,7 @@ class NetworkTest {
   }
 
   @Test
-  void killHereShouldAbortCurrentAndScheduledWork() {
+  void aCrashShouldAbortCurrentAndScheduledWork() {
     List<String> done = new ArrayList<>();
     server.after(10, () -> done.add("never"));
     server.receive(() -> {

@@ -22,19 +22,19 @@ class ReturningServersTest {
   }
 
   @Test
-  void shouldWaitForTheMasterInsteadOfPromotingItsStalePredecessor() {
+  void shouldNotPromoteAStaleFormerMaster() {
     withSeeds(simulation -> returnPredecessor(simulation, SimulatedRedis::start));
   }
 
   @Test
-  void shouldNotPromoteAPredecessorThatIsConfiguredAsAReplicaButHasNeverSynced() {
+  void shouldNotPromoteAFormerMasterThatNeverResynced() {
     withSeeds(simulation ->
         returnPredecessor(
             simulation, former -> former.startAsReplicaOf(successor(simulation.group()))));
   }
 
   @Test
-  void shouldNotPromoteAStalePredecessorAfterAllSentinelsHaveRestarted() {
+  void restartedSentinelsShouldNotPromoteAStaleFormerMaster() {
     withSeeds(simulation ->
         returnPredecessor(
             simulation,
@@ -46,7 +46,7 @@ class ReturningServersTest {
   }
 
   @Test
-  void shouldPromoteAStalePredecessorWhenAnOperatorAsksForIt() {
+  void aManualFailoverShouldPromoteAStaleFormerMaster() {
     withSeeds(simulation -> {
       Group group = simulation.group();
       SimulatedRedis former = group.servers().getFirst();
@@ -129,7 +129,7 @@ class ReturningServersTest {
   }
 
   @Test
-  void shouldReconfigureAReplicaThatReturnsEmptyAndAsAMaster() {
+  void shouldReattachAReplicaRestartedAsAnEmptyMaster() {
     withSeeds(simulation -> {
       SimulatedRedis replica = simulation.group().servers().getLast();
       replica.replication.promote();
