@@ -30,7 +30,10 @@ class LaterCommandsTest {
     return wire.replaceAll("\\$\\d+\r\n", "").replace("\r\n", " ").strip();
   }
 
-  /** Runs and checks lines of {@code command | reply | effects}; the effects column is optional. */
+  /**
+   * Runs a script whose lines have the form {@code command | expected reply | expected propagated
+   * commands}. The last column is optional.
+   */
   private void check(String script) {
     for (String line : script.lines().toList()) {
       String[] parts = line.split("\\|", -1);

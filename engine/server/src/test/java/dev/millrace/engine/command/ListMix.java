@@ -5,12 +5,16 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs random list commands, on lists of all sizes, on both Millrace's handlers and a real Redis.
+ * Runs random list commands against both Millrace's handlers and a real Redis. The lists have all
+ * sizes.
  *
  * <p>Owned by: the test's thread.
  */
 final class ListMix {
-  /** Lists, one key that is always a string, and one that is often absent. */
+  /**
+   * The keys that the commands use. Most hold lists, but "string" always holds a string and "rare"
+   * is often absent.
+   */
   static final List<String> KEYS = List.of("a", "b", "c", "long", "\0bin\t", "string", "rare");
 
   private final SideBySide both;
@@ -92,7 +96,7 @@ final class ListMix {
     both.same(client, make.command(fixed, options));
   }
 
-  /** An element, often one that is in the lists already. */
+  /** Returns a random list element, often a duplicate of an existing element. */
   private Object element() {
     if (make.chance(200)) {
       return "large".repeat(1_000 + make.below(4_000));

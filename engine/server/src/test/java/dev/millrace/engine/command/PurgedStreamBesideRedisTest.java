@@ -6,7 +6,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Unlike Redis, Millrace purges a long stream's tombstones. This must be invisible to commands. */
+/**
+ * Unlike Redis, Millrace frees the deleted entries (tombstones) of a long Redis Stream. Checks that
+ * replies still match those of Redis.
+ */
 @Tag("server")
 class PurgedStreamBesideRedisTest {
   private static final int ENTRIES = 7_000;

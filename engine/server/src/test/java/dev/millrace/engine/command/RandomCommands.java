@@ -8,9 +8,9 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 
 /**
- * Generates commands of which about half are valid: few keys, so that commands collide; shuffled,
- * repeated or conflicting options; boundary numbers; binary values; wrong arities. The output
- * depends only on the seed, apart from timestamps.
+ * Generates random commands, about half of them valid. It uses few keys, so that commands affect
+ * each other. It covers shuffled, repeated or conflicting options, boundary numbers, binary values
+ * and wrong arities. The output depends only on the seed, apart from timestamps.
  */
 final class RandomCommands {
   private static final String[] NUMBERS = {
@@ -102,12 +102,12 @@ final class RandomCommands {
     this.keys = keys.clone();
   }
 
-  /** A key, rarely one that is never set. */
+  /** Returns a random key, or occasionally the key "missing". */
   Object key() {
     return random.nextInt(30) == 0 ? "missing" : keys[random.nextInt(keys.length)];
   }
 
-  /** A value: text, number, bytes, short or long. */
+  /** Returns a random value: text, a number or binary data, of varying length. */
   Object value() {
     return switch (random.nextInt(9)) {
       case 0 -> NUMBERS[random.nextInt(NUMBERS.length)];
@@ -151,12 +151,12 @@ final class RandomCommands {
     return random.nextInt(bound);
   }
 
-  /** A TTL in seconds, well separated from the other generated TTLs. */
+  /** Returns a TTL in seconds that is far from the other generated TTLs. */
   long secondsToLive() {
     return 10_000 + 1_000L * (times++ % 500) * (1 + random.nextInt(3));
   }
 
-  /** An expiry option and its argument, which is occasionally invalid. */
+  /** Returns a random expiry option and its argument. The argument is occasionally invalid. */
   List<Object> expiry(String... kinds) {
     String kind = anyOf(kinds);
     String number;

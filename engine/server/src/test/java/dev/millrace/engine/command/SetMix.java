@@ -6,14 +6,15 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs random set commands, on integer and string sets, on both Millrace's handlers and a real
- * Redis. The intset limit changes during the run.
+ * Runs random set commands against both Millrace's handlers and a real Redis. The sets hold
+ * integers or strings. The intset size limit changes during the run.
  *
  * <p>Owned by: the test's thread.
  */
 final class SetMix {
   /**
-   * Set keys (two numeric, one large), a key that is always a string, and one that is often absent.
+   * The keys that the commands use. Most hold sets (two numeric, one large), but "string" always
+   * holds a string and "rare" is often absent.
    */
   static final List<String> KEYS =
       List.of("a", "b", "numbers", "more", "large", "\0bin\t", "string", "rare");
@@ -86,7 +87,9 @@ final class SetMix {
     };
   }
 
-  /** A member that suits the key: usually an integer for the numeric sets. */
+  /**
+   * Returns a random member for the key. For the numeric sets, the member is usually an integer.
+   */
   private Object member(Object key) {
     boolean numbers = key.equals("numbers") || key.equals("more");
     if (numbers ? !make.chance(40) : make.chance(3)) {
@@ -215,7 +218,7 @@ final class SetMix {
     }
   }
 
-  /** Each server restores what the other dumped. */
+  /** Runs DUMP on both servers, and restores each payload on the other server. */
   private void exchange(int client, Object key) {
     String our = both.ourReply(client, "DUMP", key);
     String their = both.theirReply(client, "DUMP", key);

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * <p>Owned by: the test's thread.
  */
 public final class SideBySide implements AutoCloseable {
-  /** The allowed difference between times that the two servers read from their clocks. */
+  /** The tolerance when comparing times reported by the two servers. */
   private static final long CLOCK_MILLIS = 5_000;
 
   private static final int HISTORY = 40;
@@ -128,7 +128,7 @@ public final class SideBySide implements AutoCloseable {
     assertSame(ours, ourReply(client, ours), theirReply(client, theirs));
   }
 
-  /** The bulk strings of a reply. */
+  /** Extracts the bulk strings from a raw reply. */
   public static List<String> bulks(String reply) {
     List<String> bulks = new ArrayList<>();
     int at = 0;

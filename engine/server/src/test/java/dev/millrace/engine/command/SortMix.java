@@ -5,12 +5,13 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs random SORT and SORT_RO commands over lists and sets, with weights in strings and hashes, on
- * both Millrace's handlers and a real Redis.
+ * Runs random SORT and SORT_RO commands against both Millrace's handlers and a real Redis. The
+ * commands sort lists and sets, by weights stored in strings and hashes.
  *
  * <p>Excludes behavior that Redis leaves unspecified: the order of an unsorted set, and the order
  * of equal weights when LIMIT changes the sort algorithm. Also excludes numbers that overflow a
- * double: after one, Redis reports every number as out of range until some call resets errno.
+ * double. After such a number, Redis reports every number as out of range until some call resets
+ * errno.
  *
  * <p>Owned by: the test's thread.
  */
@@ -144,7 +145,10 @@ final class SortMix {
     both.same(client, lowerKeys(command));
   }
 
-  /** The generator randomizes case, which would make patterns and keys refer to other keys. */
+  /**
+   * Converts the arguments to lower case. The generator randomizes case, so key names and patterns
+   * could otherwise miss the intended keys.
+   */
   private static Object[] lowerKeys(Object[] command) {
     Object[] lower = command.clone();
     for (int i = 1; i < lower.length; i++) {

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares keyspace notifications and WATCH for sorted sets and geo with redis-server. */
+/**
+ * Checks that sorted set and geo commands trigger keyspace notifications and WATCH as in
+ * redis-server.
+ */
 @Timeout(120)
 @Tag("server")
 class SortedSetEventsTest {

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Random sorted set commands with all their options. They use few keys, so that commands collide,
- * including a set key and a string key.
+ * Runs random sorted set commands with all their options. It uses few keys, so that commands affect
+ * each other. One key holds a plain set and one holds a string.
  *
  * <p>Owned by: the test's thread.
  */
@@ -64,7 +64,7 @@ final class SortedSetMix {
     this.make = make;
   }
 
-  /** Creates the set key and the string key. */
+  /** Creates the two keys that are not sorted sets: a plain set and a string. */
   void prepare(int client) {
     both.same(client, "DEL", "set", "text");
     both.same(client, "SADD", "set", "a", "b", "c", "m1", "m2", "m3", "5", "7");
@@ -182,7 +182,10 @@ final class SortedSetMix {
     };
   }
 
-  /** Lex ranges need equal scores. Missing and wrong-type keys only exercise parsing and errors. */
+  /**
+   * Returns a key for a lex range. This is usually "same", because lex ranges need equal scores.
+   * Sometimes it is a missing or wrong-type key, to exercise parsing and errors.
+   */
   private String lexKey() {
     return make.chance(20) ? make.anyOf("missing", "text").toLowerCase(Locale.ROOT) : "same";
   }
@@ -445,7 +448,7 @@ final class SortedSetMix {
     }
   }
 
-  /** Each server restores what the other dumped. */
+  /** Runs DUMP on both servers, and restores each payload on the other server. */
   private void exchange(int client) {
     String key = "z" + (1 + make.below(4));
     String our = both.ourReply(client, "DUMP", key);

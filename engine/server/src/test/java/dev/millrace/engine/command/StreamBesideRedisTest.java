@@ -29,7 +29,10 @@ class StreamBesideRedisTest {
   private static final int CLIENTS = 3;
   private static final long CLOCK_MILLIS = 5_000;
 
-  /** Larger numbers are treated as millisecond timestamps, which may differ by clock skew. */
+  /**
+   * Numbers from this value up are treated as millisecond timestamps, which may differ between the
+   * servers by clock skew.
+   */
   private static final long MOMENT_MIN = 1_000_000_000_000L;
 
   @ParameterizedTest
@@ -55,7 +58,7 @@ class StreamBesideRedisTest {
     if (ours.size() != theirs.size()) {
       return false;
     }
-    // Each server restored what the other had dumped.
+    // RESTORE payloads may differ, because each server restored the other server's DUMP.
     boolean restore = ours.size() > 1 && ours.get(1).equalsIgnoreCase("restore");
     for (int i = 0; i < ours.size(); i++) {
       String our = ours.get(i);
@@ -77,7 +80,10 @@ class StreamBesideRedisTest {
         && Math.abs(Long.parseLong(our) - Long.parseLong(their)) < CLOCK_MILLIS;
   }
 
-  /** The commands in Redis's AOF, each prefixed with its database. SELECT and LPUSH are omitted. */
+  /**
+   * Returns the commands in Redis's AOF, each prefixed with its database number. SELECT and LPUSH
+   * are omitted.
+   */
   static List<List<String>> appendOnlyFile(RealRedis redis) throws IOException {
     // Redis may postpone AOF writes for up to two seconds during an fsync.
     await().until(() -> redis.client().text("INFO", "persistence").contains("aof_buffer_length:0"));
@@ -164,7 +170,10 @@ class StreamBesideRedisTest {
     };
   }
 
-  /** All keys with their values and expiry times, except those expired or about to expire. */
+  /**
+   * Lists the keys with their values and expiry times. Skips keys that have expired or are about to
+   * expire.
+   */
   private static List<String> contents(CommandRunner runner, int database) {
     runner.client().select(database);
     List<String> all = new ArrayList<>();

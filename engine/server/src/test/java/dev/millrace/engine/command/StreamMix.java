@@ -8,9 +8,9 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
 /**
- * Runs random stream commands from several clients on both Millrace's handlers and a real Redis.
- * Timestamps are masked in the comparison. No ID depends on a clock: {@code *} is used only on a
- * stream whose last ID is in the future.
+ * Runs random Redis Stream commands from several clients against both Millrace's handlers and a
+ * real Redis. Timestamps are masked in the comparison. Entry IDs never depend on the clock, because
+ * the auto-generated ID {@code *} is used only on a stream whose last ID is in the future.
  *
  * <p>Owned by: the test's thread.
  */
@@ -124,7 +124,7 @@ final class StreamMix {
     return "consumer" + (make.chance(6) ? make.below(20) : make.below(3));
   }
 
-  /** An ID that exists about half of the time. */
+  /** Returns a random entry ID, which matches an existing entry about half of the time. */
   private String id() {
     if (make.chance(25)) {
       return IDS[make.below(IDS.length)];
@@ -368,7 +368,7 @@ final class StreamMix {
     Object[] whole = make.command(command, options);
     for (Object argument : whole) {
       if (argument.toString().matches("[0-9]{9,}") && !argument.equals(whole[4])) {
-        return; // the limit for huge counts depends on the machine's memory
+        return; // skip huge counts, whose limit depends on the machine's memory
       }
     }
     both.same(client, whole);
@@ -413,7 +413,10 @@ final class StreamMix {
     }
   }
 
-  /** Adds entries with IDs below that of a deleted entry whose tombstone is still in its node. */
+  /**
+   * Deletes the newest entry, lowers the last ID with XSETID, and adds an entry. The new ID may be
+   * below the deleted ID, whose tombstone is still stored.
+   */
   private void lastIdSetBack(int client) {
     String key = key();
     millis += 10;
@@ -442,7 +445,7 @@ final class StreamMix {
     }
   }
 
-  /** Each server restores what the other dumped. */
+  /** Runs DUMP on both servers, and restores each payload on the other server. */
   private void exchange(int client) {
     String key = key();
     String our = both.ourReply(client, "DUMP", key);

@@ -13,7 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs random stream commands on Millrace and a real Redis, comparing replies, data and effects.
+ * Runs random Redis Stream commands on Millrace and a real Redis. Compares the replies, the data
+ * and the propagated commands.
  */
 @Tag("server")
 class StreamsBesideRedisTest {
@@ -56,8 +57,8 @@ class StreamsBesideRedisTest {
   }
 
   /**
-   * Checks that applying the effects reproduces the master's streams. Delivery times and counts are
-   * ignored, because Redis does not propagate re-reads of pending entries.
+   * Checks that replaying the propagated commands reproduces the master's streams. Delivery times
+   * and counts are ignored, because Redis does not propagate re-reads of pending entries.
    */
   private static void compareReplica(long seed, CommandRunner master, List<List<String>> effects) {
     try (CommandRunner replica = new CommandRunner(seed)) {
@@ -111,8 +112,8 @@ class StreamsBesideRedisTest {
   }
 
   /**
-   * Drops the extra XREADGROUP effects that Millrace propagates and Redis 7.0 does not: the
-   * entries-read counter, and the creation of consumers that received nothing.
+   * Filters out commands that Millrace propagates for XREADGROUP but Redis 7.0 does not. These
+   * commands set the entries-read counter, or create a consumer that received nothing.
    */
   private static List<List<String>> claimsAlone(List<List<String>> effects) {
     return effects.stream()

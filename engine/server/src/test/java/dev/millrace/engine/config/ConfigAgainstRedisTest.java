@@ -106,7 +106,8 @@ class ConfigAgainstRedisTest {
       for (int i = 0; i < theirs.size(); i += 2) {
         expected.put(theirs.get(i), theirs.get(i + 1));
       }
-      // The fixture sets these; the defaults of some differ on purpose.
+      // Do not compare the values of these directives. Either the fixture sets them, or their
+      // defaults differ on purpose.
       for (String set :
           List.of(
               "port",

@@ -18,7 +18,7 @@ class ConfigurationPageTest {
   private static final Pattern ROW =
       Pattern.compile("(?m)^\\| \\**`([a-z0-9_-]+)`\\**( †)? \\| `([^`]*)` \\| [^|]+ \\|$");
 
-  /** A row of the page. */
+  /** One directive's table row in the configuration docs. */
   private record Row(boolean atStartOnly, String defaultText) {}
 
   private static TreeMap<String, Row> rows() throws IOException {

@@ -12,7 +12,10 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The age of a replica's data is an upper bound, by one monotonic clock. */
+/**
+ * Tests the age of a replica's data. The age is an upper bound, measured with a single monotonic
+ * clock.
+ */
 class DataAgeTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
   private static final ReplicationId SUCCESSOR = new ReplicationId("b".repeat(40));
@@ -226,7 +229,7 @@ class DataAgeTest {
     SplittableRandom random = new SplittableRandom(62);
     DataAge below = newAge();
     long start = nowMillis;
-    // Byte i was written at written.get(i).
+    // Element i is the time at which byte i of the replication stream was written.
     List<Long> written = new ArrayList<>();
     int middle = 0;
     int last = 0;

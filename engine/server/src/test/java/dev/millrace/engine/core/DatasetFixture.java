@@ -7,7 +7,10 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 
-/** A dataset without a server: keys are numbers, and closing it fails when anything leaks. */
+/**
+ * A dataset for tests that need no server. Its keys are numbers. Closing the fixture fails if
+ * anything has leaked.
+ */
 public final class DatasetFixture implements AutoCloseable {
   public final Config config = new Config();
   public final Clients clients = new Clients();

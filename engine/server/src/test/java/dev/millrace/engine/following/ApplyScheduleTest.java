@@ -9,7 +9,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests up to which offset a delayed replica may apply. 100 bytes arrive per second, up to 1000.
+ * Tests how far a delayed replica may apply the replication stream. In each test, the replica
+ * receives 100 bytes per second for ten seconds.
  */
 class ApplyScheduleTest {
   private static final long START = 1_700_000_000_000L;

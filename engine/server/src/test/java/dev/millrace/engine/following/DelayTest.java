@@ -33,7 +33,7 @@ class DelayTest {
   private void pass(long millis) {
     parts.nowMillis += millis;
     while (delay.run(parts.nowMillis)) {
-      // Each iteration is one executor round.
+      // Each call stands for one executor loop iteration.
     }
   }
 

@@ -61,12 +61,15 @@ final class FollowerParts implements AutoCloseable {
   /** The arguments of the applied NOTE commands, in order. */
   final List<String> applied = new ArrayList<>();
 
-  /** The AOF reader of the most recently started delayed apply. */
+  /**
+   * The reader that feeds commands from the AOF to the delayed replica. It is replaced whenever
+   * delayed apply starts.
+   */
   LogReread reread;
 
   long nowMillis = CommandRunner.START_MILLIS;
 
-  /** A replica whose stream is empty. */
+  /** Creates a replica with an empty replication stream. */
   FollowerParts() {
     stream = store.stream();
     stream.following(true);
@@ -116,7 +119,10 @@ final class FollowerParts implements AutoCloseable {
     queue = new MasterStreamQueue(link, applier, delay, position, stream, clients, () -> false);
   }
 
-  /** A link that is never started, and therefore never calls its collaborators. */
+  /**
+   * Creates a master link with dummy collaborators. The link is never started, so it never calls
+   * them.
+   */
   static MasterLink newLink() {
     return new MasterLink(
         new ReplicaOf("nowhere", 1),
@@ -149,7 +155,10 @@ final class FollowerParts implements AutoCloseable {
     return bytes;
   }
 
-  /** Journals replicated commands for delayed apply, and feeds them straight to the AOF reader. */
+  /**
+   * Simulates commands arriving at a delayed replica: appends them to the replication stream, and
+   * passes them straight to the AOF reader.
+   */
   void journal(String... sent) throws IOException {
     byte[] bytes = bytes(sent);
     delay.journal(bytes, bytes.length);

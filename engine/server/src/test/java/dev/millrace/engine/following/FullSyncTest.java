@@ -144,7 +144,8 @@ class FullSyncTest extends TakeoverFixture {
     assertThat(keeper.isStill(log)).isTrue();
     assertThat(parts.stream.offset()).isEqualTo(here);
     assertThat(history()).isEqualTo(StreamOnDisk.HISTORY);
-    // Being diverged forces a new AOF on promotion, or another full sync as a replica.
+    // A diverged server must write a new AOF if it is promoted, or do another full sync if it stays
+    // a replica.
     assertThat(parts.condition.isDiverged()).isTrue();
   }
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class LinkFollowerTest {
   @Test
-  @SuppressWarnings("NullAway") // asking for the position needs no sync and no other master
+  @SuppressWarnings("NullAway") // position() does not use the null arguments
   void onlyTheCurrentLinkShouldBeginADelay() throws Exception {
     try (FollowerParts parts = new FollowerParts()) {
       parts.config.replication.replApplyDelay.value(3600);

@@ -39,13 +39,13 @@ class RollbackTest extends TakeoverFixture {
 
   private final RollbackProgress progress = new RollbackProgress(Environment.SYSTEM);
 
-  /** The arguments of the NOTE commands that were replayed into the rebuilt dataset. */
+  /** The arguments of the NOTE test commands that the rollback replayed. */
   private final List<String> replayed = new CopyOnWriteArrayList<>();
 
   private long availableBytes = Long.MAX_VALUE;
   private Rejoin rejoin;
 
-  /** Registers the NOTE command for the rebuilt dataset. */
+  /** A plugin that provides the NOTE test command while a rollback replays the AOF. */
   private final class Notes implements ServerPart {
     @Override
     public List<CommandGroup> commandsOn(SharedParts another) {
@@ -87,14 +87,17 @@ class RollbackTest extends TakeoverFixture {
     return new Position(SHARED, parts.stream.offset(), false);
   }
 
-  /** A master whose history diverges from this server's at the given offset. */
+  /**
+   * Returns the replication history of a new master, which diverges from this server's history at
+   * the given offset.
+   */
   private static MasterHistory successor(long sharedUpTo) {
     ReplicationHistory past =
         new ReplicationHistory(MASTERS, List.of(new Earlier(SHARED, sharedUpTo)), false);
     return new MasterHistory(past, 0, sharedUpTo + 1000, false);
   }
 
-  /** Runs the rejoin on a separate thread, as the master link does. */
+  /** Calls {@link Rejoin#meet} on a separate thread, as the master link does. */
   private CompletableFuture<Position> meet(MasterHistory master) {
     return meet(link, master);
   }
@@ -194,7 +197,8 @@ class RollbackTest extends TakeoverFixture {
     hear("one");
     long fork = parts.stream.offset();
     hear("lost");
-    // Wait for the journal first, because each poll for it would increment the check counter.
+    // Wait until the AOF is fully written. Otherwise the rollback would poll for that, and each
+    // poll would increment the "looks" counter.
     await().until(() -> log.writtenOffset() == parts.stream.offset());
     rejoin = rejoinWith();
     for (int attempt = 0; attempt < 2; attempt++) {

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests role changes: who writes the replication stream, and which IDs stay valid for PSYNC. */
+/**
+ * Tests role changes: whether the server produces or receives the replication stream, and which
+ * replication IDs stay valid for PSYNC.
+ */
 class StreamOwnershipTest {
   private static final ReplicationId OURS = ReplicationId.random(new SplittableRandom(1));
   private static final ReplicationId MASTERS = ReplicationId.random(new SplittableRandom(2));

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Fixture for replacing a replica's dataset, stream and AOF without a server. The test thread acts
- * as the executor, and a second thread as the master link.
+ * A fixture for tests that replace a replica's dataset, replication stream and AOF. No server runs:
+ * the test thread acts as the executor, and a second thread acts as the master link.
  */
 abstract class TakeoverFixture {
   @TempDir Path directory;

@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Uses the real scheduler. On a single-core machine, no thread may ever be pinned. */
+/**
+ * Tests pinning a sleeping thread (the follower) to the core of the thread that wakes it (the
+ * waker). Uses the real OS scheduler. On a single-core machine, no thread may ever be pinned.
+ */
 class CoreAffinityTest {
   private final String allCores = ownCores();
   private final boolean hasSeveralCores = !isOneCore(allCores);

@@ -6,10 +6,12 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Differences from Redis that the differential test accepts, each with its reason. Behavior that
- * Redis leaves unspecified is omitted from {@code commands.txt} instead: lex ranges over sorted
- * sets with mixed scores, SORT BY nosort of a set, random members (only their count is compared),
- * and OBJECT REFCOUNT, which exposes Redis's shared objects.
+ * Lists the differences from Redis that the differential test accepts, each with its reason.
+ *
+ * <p>Behavior that Redis leaves unspecified is not listed here, because {@code commands.txt} does
+ * not generate it. That covers lex ranges over mixed scores, SORT BY nosort on a set, the choice of
+ * random members (only their count is compared), and OBJECT REFCOUNT (which exposes Redis's shared
+ * objects).
  */
 final class AcceptedDifferences {
   private static final List<String> MAY_RETURN_ENCODINGS = List.of("OBJECT", "EXEC", "EVAL");
@@ -22,7 +24,8 @@ final class AcceptedDifferences {
   }
 
   /**
-   * A consequence of differing encodings: a skiplist keeps a score of -0, but a listpack stores 0.
+   * Accepts a score of -0 in place of 0. The servers may use different encodings, and a skiplist
+   * keeps -0 while a listpack stores 0.
    */
   private static boolean isScoreOfNegativeZero(List<Object> command, byte[] our, byte[] their) {
     return command.stream().anyMatch(word -> word.toString().startsWith("zset:"))

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Redis and Millrace take turns on one directory, with {@code appendonly} not configured. */
+/**
+ * Runs Redis and Millrace alternately on the same data directory, without setting {@code
+ * appendonly}.
+ */
 @Timeout(120)
 @Tag("server")
 class BackToRedisTest {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Files of the AOF that are deleted or corrupted under a running master. */
+/** Tests a master whose AOF files are deleted or corrupted while it runs. */
 @Timeout(120)
 @Tag("server")
 class BadFilesTest {
@@ -50,7 +50,10 @@ class BadFilesTest {
     DIRECTORY_MOVED
   }
 
-  /** Starts a master with old segments, a base and newer segments, all on disk. */
+  /**
+   * Starts a master whose AOF has a base snapshot, with segments both before and after the
+   * snapshot.
+   */
   private InProcessServer master() {
     InProcessServer master = InProcessServer.start(directory, SMALL);
     Traffic.set(master.port(), "old", 3000, 500, 2_000_000);
@@ -85,7 +88,8 @@ class BadFilesTest {
     try (FileChannel open = FileChannel.open(file, StandardOpenOption.WRITE)) {
       open.write(ByteBuffer.wrap(new byte[] {1, 2, 3, 4, 5, 6, 7, 8}), open.size() - 20);
     }
-    // Bump the mtime, which would not change within one tick of the file system's clock.
+    // Advance the mtime explicitly, because the file system's clock may be too coarse to show this
+    // write.
     Files.setLastModifiedTime(file, FileTime.fromMillis(written.toMillis() + 1000));
   }
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The counts of keys with blocked clients in {@code INFO clients}. */
+/** Tests the {@code INFO clients} fields that count the keys on which clients are blocked. */
 @Tag("server")
 @Timeout(60)
 class BlockingKeysInfoTest {

@@ -12,11 +12,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Breaks full syncs, and looks at what they leave. */
+/** Helpers that interrupt a full sync and list the files that it leaves behind. */
 final class BrokenSync {
   private BrokenSync() {}
 
-  /** Lets the link carry so many more bytes, and returns once the replica has lost it. */
+  /**
+   * Breaks the link after the given number of further bytes, and waits until the replica has
+   * aborted its sync.
+   */
   static void breakAfter(SlowLink link, long bytes, Peer replica) {
     long end = link.carriedBytes() + bytes;
     link.failAfter(bytes);
@@ -26,7 +29,7 @@ final class BrokenSync {
         .until(() -> replica.infoNumber("replication", "master_sync_in_progress") == 0);
   }
 
-  /** Begins a full sync that breaks after so many bytes. */
+  /** Starts a full sync, and breaks the link after the given number of bytes. */
   static void beginAndBreak(SlowLink link, long bytes, Peer replica) {
     link.failAfter(0);
     replica.follow(link.port());
@@ -45,7 +48,7 @@ final class BrokenSync {
     }
   }
 
-  /** Has the master replace its base, and waits for that. */
+  /** Runs BGREWRITEAOF on the master and waits for the rewrite to finish. */
   static void rewrite(Peer master) {
     long before = master.infoNumber("persistence", "aof_rewrites");
     master.client().text("BGREWRITEAOF");

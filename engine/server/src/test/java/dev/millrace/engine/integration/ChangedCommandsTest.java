@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /**
- * Commands of Redis 7.0 that behave differently in later versions. The long test tier runs the same
- * transcripts against Redis 8.8 to validate the expected replies.
+ * Tests commands whose behavior changed after Redis 7.0. The tests tagged "long" run the same
+ * transcripts against Redis 8.8, to validate the expected replies.
  */
 @Timeout(60)
 @Tag("server")

@@ -98,7 +98,8 @@ class ClientListTest {
   }
 
   /**
-   * Sends the pipeline and returns flags, cmd and user for each client in its CLIENT LIST reply.
+   * Sends pipelined commands that include CLIENT LIST. Returns the flags, cmd and user fields of
+   * each listed client.
    */
   private static List<String> flags(RespClient client, String commands) {
     client.sendRaw(commands.getBytes(StandardCharsets.US_ASCII));

@@ -19,12 +19,12 @@ import java.util.random.RandomGenerator;
 final class CommandGrammar {
   private static final int REPEATED_MAX = 4;
 
-  /** One in this many repetitions is long. */
+  /** One time in this many, a repeated template element gets a much higher repeat limit. */
   private static final int MANY = 150;
 
   private static final int MANY_MAX = 200;
 
-  /** Only one in this many blocking commands is generated, because each takes 100 ms. */
+  /** A blocking command is kept only one time in this many, because each blocks for 100 ms. */
   private static final int BLOCKING_ONE_IN = 100;
 
   /** How the replies of two servers are compared. */
@@ -110,7 +110,7 @@ final class CommandGrammar {
     }
   }
 
-  /** Picks a random template, weighted as in the file. */
+  /** Picks a random template, using the weights in {@code commands.txt}. */
   Form any(RandomGenerator random) {
     while (true) {
       Form form = all.get(random.nextInt(all.size()));

@@ -35,7 +35,10 @@ class CompatibilityTest {
   private static final String BEGIN = "<!-- begin: commands -->\n";
   private static final String END = "<!-- end: commands -->\n";
 
-  /** Notes for the table, keyed by command or container command. */
+  /**
+   * Remarks for the compatibility table, keyed by command name. A remark on a container command
+   * also applies to its subcommands.
+   */
   private static final Map<String, String> REMARKS =
       Map.ofEntries(
           Map.entry("debug", "not every subcommand: what shows Redis's own internals is missing"),
@@ -236,7 +239,8 @@ class CompatibilityTest {
   }
 
   /**
-   * COMMAND INFO of one command, with sets sorted and without subcommands; null if it is unknown.
+   * Returns the COMMAND INFO reply for one command, or null if the command is unknown. Sorts the
+   * unordered fields and omits subcommands.
    */
   private static @Nullable Object info(RespClient client, String name) {
     Object reply = list(client.call("COMMAND", "INFO", name)).getFirst();
@@ -252,7 +256,7 @@ class CompatibilityTest {
     return out;
   }
 
-  /** COMMAND DOCS without the free-text fields and the history. */
+  /** Converts a COMMAND DOCS reply to a map, without the free-text fields and the history. */
   private static Map<String, Object> docs(List<?> reply) {
     Map<String, Object> out = new TreeMap<>();
     for (int i = 0; i < reply.size(); i += 2) {
@@ -261,7 +265,8 @@ class CompatibilityTest {
       Object children = one.remove("subcommands");
       one.replaceAll((field, value) -> show(value).replace(", deprecated_since, 2.8.12", ""));
       if (children != null) {
-        // Compare only shared subcommands. Missing ones are documented, and newer ones are allowed.
+        // Compare only subcommands that both servers have. The docs list those that Millrace lacks,
+        // and Millrace may have newer ones.
         Map<String, Object> known = docs(list(children));
         known
             .keySet()

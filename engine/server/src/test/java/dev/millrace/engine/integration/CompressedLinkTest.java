@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replication with {@code repl-compression}: the same stream in fewer bytes. */
+/** Tests replication over a link that is compressed with {@code repl-compression}. */
 @Timeout(180)
 @Tag("server")
 class CompressedLinkTest {
@@ -256,7 +256,8 @@ class CompressedLinkTest {
     byte[] command = set("a", "1").getBytes(ISO_8859_1);
     ByteArrayOutputStream open = new ByteArrayOutputStream();
     open.writeBytes(Envelope.STREAM.bytes());
-    // A header with a checksum flag and no size, then a raw block that is not the last.
+    // Start a zstd frame and leave it unfinished: a header (checksum flag set, no content size),
+    // then a non-final raw block.
     open.writeBytes(new byte[] {0x28, -75, 0x2f, -3, 4, 0x48, (byte) (command.length << 3), 0, 0});
     open.writeBytes(command);
     CountDownLatch applied = new CountDownLatch(1);
@@ -278,7 +279,10 @@ class CompressedLinkTest {
     }
   }
 
-  /** Scripts a full sync at offset 0 from a compressed RDB, like Valkey's disk-based sync. */
+  /**
+   * Returns a script for a fake master. It sends a compressed RDB at offset 0, like Valkey's
+   * disk-based full sync, and then runs the given script.
+   */
   private ScriptedMaster.Script fullSyncThen(ScriptedMaster.Script stream) throws IOException {
     byte[] empty = Arrays.copyOf("REDIS0010\377".getBytes(ISO_8859_1), 18);
     byte[] rdb = Zstd.wrap(Files.createTempDirectory(directory, "rdb"), Envelope.RDB, empty);

@@ -27,12 +27,13 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Seeded pipelines of any size, read in different ways and ended by QUIT, a protocol error, a
- * half-close or a reset, must have the replies and the effects that they have on Redis 8.8.
+ * Checks that random pipelines produce the same replies and data as on Redis 8.8. The pipelines
+ * vary in size and in how the client reads the replies. Each ends with QUIT, a protocol error, a
+ * half-close or a reset.
  *
- * <p>Redis drops the replies that are unsent when it sees a half-close, so there its replies before
- * a QUIT are the reference. The reference is always taken over plain TCP, because Redis 8.8
- * sometimes closes the TLS connection of a client that reads late.
+ * <p>Redis drops unsent replies on a half-close, so for that case the test sends QUIT to Redis
+ * instead. The test always connects to Redis over plain TCP, because Redis 8.8 sometimes closes the
+ * TLS connection of a client that reads late.
  */
 @Tag("long")
 @Tag("server")
@@ -87,7 +88,7 @@ class ConnectionDifferentialTest {
       for (int i = 0; i < SeededPipeline.FIRST_LARGE; i++) {
         compare(new SeededPipeline(1000L * setup, i), reference, tested);
       }
-      // A large pipeline takes seconds, so each setup tests only one of the endings.
+      // A large pipeline takes seconds, so each setup tests only one way of closing the connection.
       int large = SeededPipeline.FIRST_LARGE + setup % Ending.values().length;
       compare(new SeededPipeline(1000L * setup, large), reference, tested);
       assertThat(millrace.log()).doesNotContain("unexpected error", "Closing client");
@@ -113,8 +114,8 @@ class ConnectionDifferentialTest {
               .as("%s", pipeline)
               .isEqualTo(run(redis, pipeline, Ending.QUIT));
       case RESET -> {
-        // The number of commands executed is racy on any server, but they must form a gapless
-        // prefix.
+        // On any server, timing decides how many commands run before the reset. Those commands must
+        // be a prefix of the pipeline.
         Object steps = millrace.peer.client().call("GET", SeededPipeline.STEPS_KEY);
         int done =
             steps == null

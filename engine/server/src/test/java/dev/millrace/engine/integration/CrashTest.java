@@ -120,7 +120,10 @@ class CrashTest {
       }
     }
 
-    /** Also returns if the writer has ended, which {@link #join} then reports. */
+    /**
+     * Waits for the first acknowledged write. Also returns if the writer thread has exited, in
+     * which case {@link #join} reports any failure.
+     */
     void awaitAcknowledgement() throws InterruptedException {
       acknowledged.await();
     }
@@ -143,7 +146,10 @@ class CrashTest {
       }
     }
 
-    /** Checks that all acknowledged writes are present. The command in flight may or may not be. */
+    /**
+     * Checks that all acknowledged writes are present. The command that was in flight at the kill
+     * may be missing.
+     */
     void compare(RespClient client, String when) {
       long found = number(client, name);
       if (counted || !appended) {

@@ -113,8 +113,8 @@ class DebugBesideRedisTest {
           """);
       twins.end();
       assertThat(twins.ours()).isEqualTo(twins.real()).contains("set b 2");
-      // Redis would propagate these too, but here the stream is also the AOF and must stay
-      // loadable.
+      // Redis would propagate these commands too. Millrace refuses them, because its replication
+      // stream is also its AOF and must stay loadable.
       for (String refused : List.of("foo", "SHUTDOWN", "MULTI")) {
         assertThat(twins.talk.ours(0).wire("DEBUG", "REPLICATE", refused))
             .startsWith("-ERR only write and publish commands");

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests replicas that journal immediately and apply later ({@code repl-apply-delay}). */
+/**
+ * Tests delayed replicas ({@code repl-apply-delay}), which write commands to their AOF immediately
+ * but apply them later.
+ */
 @Timeout(180)
 @Tag("server")
 class DelayedReplicaTest {
@@ -225,7 +228,7 @@ class DelayedReplicaTest {
     master.client().text("SELECT", "5");
     master.client().text("SET", "applied", "v");
     eventually(() -> hasJournaled(master, replica));
-    // Wait so that this write gets its own ledger checkpoint.
+    // Wait, so that the AOF's ledger records a separate timestamp for this write.
     sleepMillis(1500);
     eventually(() -> state(replica).equals("level"));
     long held = replica.offset();
@@ -268,7 +271,8 @@ class DelayedReplicaTest {
       assertThat(baseAt(replica.logDirectory())).isLessThan(master.offset() - 1000);
       await().atMost(TIMEOUT).until(() -> state(replica).equals("held"));
 
-      // Sub-replicas receive everything that the delayed replica has journaled.
+      // Sub-replicas receive everything in the delayed replica's AOF, including writes that are not
+      // applied yet.
       below.follow(replica.port());
       await()
           .atMost(TIMEOUT)
@@ -304,7 +308,7 @@ class DelayedReplicaTest {
       assertThat(found).isEqualTo(wanted);
       await().atMost(TIMEOUT).until(() -> state(replica).equals("level"));
       master.client().text("SELECT", "0");
-      // Disable the delay at runtime, making it a normal replica, then enable it again.
+      // Disable the delay at runtime, and then enable it again.
       for (String delay : List.of("0", "2")) {
         replica.client().text("CONFIG", "SET", "repl-apply-delay", delay);
         await()
@@ -401,7 +405,8 @@ class DelayedReplicaTest {
           .contains("the dataset is at offset " + replica.offset());
       assertThat(client.text("CONFIG", "GET", "repl-apply-until")).contains("-1");
 
-      // Promotion followed by a full sync must clear the limit that was set for the old dataset.
+      // Promotion followed by a full sync must clear the APPLY UNTIL offset, which refers to the
+      // old dataset.
       client.text("MILLRACE", "APPLY", "UNTIL", Long.toString(replica.offset()));
       client.text("REPLICAOF", "NO", "ONE");
       master.client().text("SET", "b", "v");

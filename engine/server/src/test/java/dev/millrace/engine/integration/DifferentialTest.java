@@ -104,8 +104,8 @@ class DifferentialTest {
       for (int step = 0; step < STEPS; step++) {
         configure(ours, theirs, THRESHOLDS.get(step % THRESHOLDS.size()));
         if (step % 3 == 1) {
-          // Rewrite the AOF while the dataset changes. The final restart loads the last of these
-          // bases.
+          // Rewrite the AOF while the dataset changes. The restart at the end of the test loads the
+          // last rewrite.
           ours.client().call("BGREWRITEAOF");
         }
         twins.run(COMMANDS * (step + 1) / STEPS - COMMANDS * step / STEPS);
@@ -132,7 +132,10 @@ class DifferentialTest {
     });
   }
 
-  /** Key by key: digest, encoding, time to live, and each server's dump restored by the other. */
+  /**
+   * Compares the digest, encoding and TTL of each key on both servers. Also restores each server's
+   * DUMP on the other server.
+   */
   private static void sameReplies(Peer ours, Peer theirs) {
     RespClient our = ours.client();
     RespClient their = theirs.client();

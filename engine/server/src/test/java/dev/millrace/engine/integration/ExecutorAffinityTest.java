@@ -119,7 +119,7 @@ class ExecutorAffinityTest {
       awaitBoundExecutor(server);
       String first = allCores.replaceFirst("\\D.*", "");
 
-      // Retry, because taskset fails if a thread exits while it runs.
+      // Retry, because taskset fails if a server thread exits at the same moment.
       await()
           .until(() ->
               new ProcessBuilder("taskset", "-acp", first, Long.toString(pid))
@@ -130,7 +130,8 @@ class ExecutorAffinityTest {
 
       for (int i = 0; i < 50; i++) {
         server.client().text("PING");
-        // No event loop waits for a blocked client's timeout, so the timeout unpins the executor.
+        // The BLPOP timeout unpins the executor, because no event loop is waiting for the executor
+        // at that moment.
         server.client().call("BLPOP", "none", "0.001");
         assertThat(coresByThread()).containsEntry(EXECUTOR, first);
       }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** FAILOVER between Millrace and a stock redis-server, in both directions. */
+/** Tests FAILOVER between Millrace and a stock redis-server, in both directions. */
 @Timeout(120)
 @Tag("server")
 class FailoverTest {

@@ -30,7 +30,8 @@ public final class Followers {
   static void awaitEqual(Peer master, Peer... replicas) {
     for (Peer replica : replicas) {
       awaitOffset(master, replica);
-      // Retry, because keys may expire during the comparison, on the master first.
+      // Retry, because a key may expire during the comparison, and the master deletes it before the
+      // replica does.
       await()
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(() -> assertThat(replica.digest()).isEqualTo(master.digest()));
@@ -58,7 +59,7 @@ public final class Followers {
         .until(() -> replica.infoField("replication", "master_link_status").equals("up"));
   }
 
-  /** Closes the links of all replicas on the master, as a broken network does. */
+  /** Makes the master close all replica connections, to simulate a network failure. */
   static void cutLinks(Peer master) {
     master.client().text("CLIENT", "KILL", "TYPE", "replica");
   }
@@ -71,8 +72,8 @@ public final class Followers {
   }
 
   /**
-   * Suspends a replica's process and closes its link on the master, so that it misses all writes
-   * until it is resumed.
+   * Suspends the replica's process and makes the master disconnect it. The replica misses all
+   * writes until the process is resumed.
    */
   static void takeAway(Peer master, RealRedis replica) {
     awaitOffset(master, replica);

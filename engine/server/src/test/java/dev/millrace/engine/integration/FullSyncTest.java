@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FullSyncTest {
   private static final String ID = "a".repeat(40);
 
-  /** Loads smaller than this setting are invisible to clients. */
+  /** The directive that sets how large an RDB must be before clients notice that it is loading. */
   private static final String EVENTS_INTERVAL = "--loading-process-events-interval-bytes";
 
   private static final int KEYS = 300;
@@ -76,7 +76,7 @@ class FullSyncTest {
     switch (fault) {
       case "a flipped byte" -> rdb[middle] ^= 1;
       case "an unknown type" -> {
-        // The first key's type: it follows the last table size or aux field.
+        // Overwrite the type byte of the first key, which comes two bytes before the key's name.
         int key = indexOf(rdb, "new:");
         rdb[key - 2] = 99;
       }
@@ -126,7 +126,7 @@ class FullSyncTest {
       master.then(link -> sendValidRdbAfter(hold, link));
       replica.follow(master.port());
       await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
-      // Before the second sync, none of the corrupt RDB's data must be visible.
+      // The second sync has not delivered its RDB yet. No data from the corrupt RDB may be visible.
       boolean kept = mode.equals("swapdb");
       assertThat(client.text("DBSIZE")).isEqualTo(kept ? "1" : "0");
       assertThat(client.text("GET", "old")).isEqualTo(kept ? "data" : "(nil)");
@@ -195,7 +195,10 @@ class FullSyncTest {
         .anyMatch(thread -> thread.getName().equals("rdb-reader"));
   }
 
-  /** Announces the full RDB length, sends only this part, and keeps the link open. */
+  /**
+   * Starts a full sync that hangs: announces the whole RDB's length, sends only the given bytes,
+   * and keeps the link open.
+   */
   private static void sendAndStay(byte[] part, ScriptedMaster.Link link) throws IOException {
     link.shakeHands();
     link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
@@ -445,7 +448,8 @@ class FullSyncTest {
       master.client().text("INCR", "counter");
       Followers.awaitEqual(master, middle);
       Followers.awaitEqual(master, last);
-      // A second full sync, now that the middle server keeps an AOF for its own replica.
+      // Force a second full sync of the middle server, which by now keeps an AOF for its own
+      // replica.
       middle.client().text("REPLICAOF", "NO", "ONE");
       middle.client().text("SET", "own", "way");
       master.client().text("SET", "other", "way");
@@ -473,7 +477,8 @@ class FullSyncTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isZero();
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
-      // The crash loses writes made after the RDB, so a replica that has them needs a full sync.
+      // The crash loses the writes made since the last RDB save. The replica has those writes, so
+      // it needs a full sync.
       await()
           .atMost(TIMEOUT)
           .until(() -> {

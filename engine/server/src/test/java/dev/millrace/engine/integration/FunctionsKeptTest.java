@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Function libraries must be persisted and replicated wherever keys are. */
+/** Checks that function libraries are persisted and replicated just like keys. */
 @Timeout(120)
 @Tag("server")
 class FunctionsKeptTest {

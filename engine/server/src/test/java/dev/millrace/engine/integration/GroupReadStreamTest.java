@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares the propagation of XREADGROUP in transactions and scripts with redis-server. */
+/** Checks that XREADGROUP inside a transaction or script is propagated as in redis-server. */
 @Timeout(60)
 @Tag("server")
 class GroupReadStreamTest {
@@ -43,7 +43,7 @@ class GroupReadStreamTest {
       assertThat(comparable(ours))
           .isEqualTo(comparable(twins.real()))
           .anyMatch(command -> command.startsWith("XCLAIM s g c2 0 3-1 TIME"));
-      // Redis propagates this only with NOACK; see docs/compatibility.md.
+      // Redis propagates XGROUP SETID only for reads with NOACK; see docs/compatibility.md.
       assertThat(ours).contains("XGROUP SETID s g 1-1 ENTRIESREAD 1");
     }
   }

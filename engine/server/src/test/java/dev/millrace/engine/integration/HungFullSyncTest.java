@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A master falls silent in the middle of a full sync. */
+/** Tests a replica whose master stops responding in the middle of a full sync. */
 @Tag("server")
 @Timeout(120)
 class HungFullSyncTest {
@@ -32,7 +32,7 @@ class HungFullSyncTest {
   @BeforeEach
   void start() {
     master = InProcessServer.start(masterDirectory);
-    // Longer than any test, so that no timeout ends the sync.
+    // Set repl-timeout longer than any test, so that the hung sync never times out.
     replica = InProcessServer.start(replicaDirectory, "--repl-timeout", "3600");
     link = SlowLink.to(master.port(), BASE_BYTES / 20);
     Traffic.set(master.port(), "new", 1000, 10_000, BASE_BYTES);

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Timeout;
 class IdleServerTest {
   private static final int WINDOW_SECONDS = 3;
 
-  /** The number of voluntary context switches of the server's main threads during the window. */
+  /**
+   * Counts the voluntary context switches of the server's main threads over {@link #WINDOW_SECONDS}
+   * seconds.
+   */
   private static long wakeUps(long pid) throws IOException, InterruptedException {
     long before = sleeps(pid);
     TimeUnit.SECONDS.sleep(WINDOW_SECONDS);
@@ -45,7 +48,8 @@ class IdleServerTest {
   }
 
   private static void awaitIdle(long pid) {
-    // The executor and the journal each wake once per second, plus reports from the file check.
+    // The executor and the journal thread each wake once per second. The background check of AOF
+    // files adds a few more wake-ups.
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreException(NoSuchFileException.class)

@@ -66,7 +66,8 @@ class LaggingReplicaTest {
   }
 
   /**
-   * Starts a base that reserves more space than the volume has, stalling the journal until closed.
+   * Simulates a full disk by starting a base snapshot that reserves more space than the volume has.
+   * AOF writes stall until the returned draft is closed.
    */
   private BaseDraft claimTheVolume() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
@@ -153,7 +154,8 @@ class LaggingReplicaTest {
 
       assertThat(master.infoNumber("replication", "log_first_byte_offset"))
           .isGreaterThan(20 * MEGABYTE);
-      // The replica may be back for its full sync before the next poll.
+      // A new full sync also proves the disconnect, because the replica may reconnect between two
+      // polls.
       await()
           .atMost(Followers.PATIENCE)
           .until(() ->
@@ -197,7 +199,8 @@ class LaggingReplicaTest {
 
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitEqual(master, replica);
-        // Check before the next write, because a retry at a later offset would succeed.
+        // Check that no base snapshot exists. Do so before the next write, because a snapshot at a
+        // later offset would succeed.
         assertThat(master.infoNumber("persistence", "aof_base_size")).isZero();
         master.client().text("SET", "after", "v");
         Followers.awaitEqual(master, replica);

@@ -23,11 +23,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * L6: no command that adds to or deletes a large collection may block the executor for a
- * millisecond. {@code -Dmillrace.largeCollection=5000000} runs the full size.
+ * Checks that adding to or deleting a large collection never blocks the executor for a millisecond
+ * (law L6). Use {@code -Dmillrace.largeCollection=5000000} for a full-size run.
  *
- * <p>On a busy machine, preemption can slow down any command, but a different one each time. So
- * only commands that are slow in every attempt count.
+ * <p>On a busy machine, preemption slows down random commands. A command therefore fails the test
+ * only if it is slow in every attempt.
  */
 @Timeout(900)
 @Tag("server")
@@ -40,7 +40,7 @@ class LargeCollectionsTest {
   private static final int WARM_COLLECTIONS = 60;
   private static final int WARM_ELEMENTS = 1000;
 
-  /** The command that adds one element to the key {@code big}, for each type. */
+  /** The collection types. Each has a command that adds one element to the key {@code big}. */
   @SuppressWarnings("ImmutableEnumChecker")
   enum Kind {
     HASH(i -> List.of("HSET", "big", "field:" + i, "value:" + i)),
@@ -59,7 +59,7 @@ class LargeCollectionsTest {
 
   private static LiveServer server;
 
-  // All tests share one server, and therefore its JIT warm-up.
+  // All tests share one server, so that the JIT compiler warms up only once.
   @BeforeAll
   static void startServer() {
     server = LiveServer.startFast("--appendonly", "no", "--save", "");

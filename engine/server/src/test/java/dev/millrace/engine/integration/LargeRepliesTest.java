@@ -15,12 +15,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Large strings are sent without copying; the client must still get the value as of its request.
+ * Tests zero-copy replies of large strings. The client must receive the value that the key had when
+ * the command ran.
  */
 @Timeout(120)
 @Tag("server")
 class LargeRepliesTest {
-  /** Larger than the socket buffers between server and client. */
+  /** The value size, chosen to exceed the socket buffers between server and client. */
   private static final int BYTES = 7_000_000;
 
   private static final List<String> CHANGES =

@@ -21,8 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A server that applies the stream after its expiry times have passed must still match the master,
- * which removed or extended many of those TTLs before they elapsed.
+ * Tests servers that apply the replication stream late, after the expiry times in its commands have
+ * passed. The master removed or extended many of those TTLs in time, so a late server must keep
+ * that data too.
  */
 @Tag("long")
 @Tag("server")
@@ -32,7 +33,10 @@ class LateStreamTest {
   private static final int COMMANDS = 6000;
   private static final int KEYS = 100;
 
-  /** H and I are hashes, S and T strings, F and G fields. */
+  /**
+   * Command templates. H and I stand for hash keys, S and T for string keys, and F and G for hash
+   * fields.
+   */
   private static final List<String> WRITES =
       """
       HSET H F 1 G 2
@@ -119,7 +123,7 @@ class LateStreamTest {
     }
   }
 
-  /** Every string and field that a client can read, with its expiries. */
+  /** Returns every readable string and hash field, with its expiry times. */
   private static Map<String, String> data(Peer server) {
     RespClient client = server.client();
     Map<String, String> data = new TreeMap<>();

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random post-7.0 commands must give the same replies as Redis 8.8, and the same data on every kind
- * of replica and after a restart. Each file under {@code differential/} is one mix of commands, and
- * {@link StreamLoad} is another.
+ * Runs random commands that are newer than Redis 7.0, and compares the replies with Redis 8.8. Also
+ * compares the data on every kind of replica and after a restart. The commands come from the
+ * template files under {@code differential/}, or from {@link StreamLoad}.
  */
 @Tag("server")
 @Tag("long")
@@ -79,7 +79,8 @@ class LaterDifferentialTest {
       for (Peer replica : ourReplicas) {
         assertThat(values(replica)).as("the replica on %d", replica.port()).isEqualTo(expected);
       }
-      // Compare with each other, not their master: see StreamLoad.isPropagatedExactlyByRedis.
+      // Compare Redis's two replicas with each other, because both may differ from their master.
+      // See StreamLoad.isPropagatedExactlyByRedis.
       assertThat(values(millraceOfTheirs)).as("Redis's replicas").isEqualTo(values(redisOfTheirs));
       ours.stop();
       ours.restart();
@@ -97,7 +98,8 @@ class LaterDifferentialTest {
       Object[] command = streams.later();
       String expected = theirs.client().wire(command);
       String reply = ours.client().wire(command);
-      // The lag can differ after a trim with ACKED: docs/compatibility.md.
+      // Skip XINFO, because a consumer group's lag can differ after a trim with ACKED. See
+      // docs/compatibility.md.
       if (!command[0].equals("XINFO")) {
         assertThat(reply).as("command %d: %s", i, Arrays.toString(command)).isEqualTo(expected);
       }
@@ -143,7 +145,10 @@ class LaterDifferentialTest {
     return reply.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** Every key's value in a form that all versions share; DEBUG DIGEST differs between them. */
+  /**
+   * Returns every key's value in a version-independent form. DEBUG DIGEST cannot be used, because
+   * it differs between server versions.
+   */
   private static Map<String, String> values(Peer server) {
     RespClient client = server.client();
     Map<String, String> values = new TreeMap<>();
@@ -172,7 +177,10 @@ class LaterDifferentialTest {
     return values;
   }
 
-  /** Adding zero drops the sign of a zero, which depends on the encoding. */
+  /**
+   * Returns a sorted set's members and scores as text. Adds 0.0 to each score to turn -0 into 0,
+   * because only some encodings keep -0.
+   */
   private static String scores(RespClient client, Object key) {
     List<?> pairs = list(client, "ZRANGE", key, 0, -1, "WITHSCORES");
     StringBuilder text = new StringBuilder();
@@ -187,7 +195,7 @@ class LaterDifferentialTest {
     Map<String, String> fields = new TreeMap<>();
     for (Object field : list(client, "HKEYS", key)) {
       String expiry = client.wire("HPEXPIRETIME", key, "FIELDS", 1, field);
-      // Redis 7.0 lacks the command, and none of its fields expires.
+      // Redis 7.0 has no field expiry and rejects HPEXPIRETIME, so treat an error as "no TTL".
       boolean persistent = expiry.startsWith("-") || expiry.contains(":-1");
       fields.put(
           RespClient.render(field), client.wire("HGET", key, field) + (persistent ? "" : expiry));

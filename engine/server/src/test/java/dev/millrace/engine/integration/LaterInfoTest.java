@@ -78,7 +78,7 @@ class LaterInfoTest {
 
   @Test
   void shouldCountFailedSavesUntilOneSucceeds() throws IOException {
-    // A file cannot replace a directory that is not empty.
+    // Make saves fail by putting a non-empty directory in the place of dump.rdb.
     Files.createDirectories(server.directory().resolve("dump.rdb/obstacle"));
     for (int failures : List.of(1, 2)) {
       run("BGSAVE");

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Client, script, ACL and server commands, directives and INFO fields that came after Redis 7.0.
+ * Tests features added after Redis 7.0: directives, INFO fields, and the commands for clients,
+ * scripts, ACLs and administration.
  */
 @Timeout(120)
 @Tag("server")
@@ -131,7 +132,7 @@ class LaterServerCommandsTest {
     assertThat(run("COMMANDLOG LEN large-reply")).isEqualTo("2");
   }
 
-  /** The size and the command of each entry. */
+  /** Returns the size and command name of each COMMANDLOG entry of the given type. */
   private List<String> logged(String type) {
     return ((List<?>) Objects.requireNonNull(client.call("COMMANDLOG", "GET", -1, type)))
         .stream()

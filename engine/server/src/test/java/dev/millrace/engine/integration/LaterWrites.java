@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The differential run for the write commands that Redis 7.0 lacks. There is no stock server to
- * compare with, so the master is the oracle: a replica, a delayed replica and the restarted master
- * must hold the same values and the same expiry times.
+ * Runs a randomized consistency check of the write commands that Redis 7.0 lacks. There is no stock
+ * server to compare with, so the master's data is the reference. A replica, a delayed replica and
+ * the restarted master must all hold the same values and expiry times.
  *
  * <p>Owned by: the test's thread.
  */
@@ -31,7 +31,10 @@ public final class LaterWrites {
   private static final int COMMANDS_PER_STEP = 400;
   private static final String ONCE = "millrace|once";
 
-  /** In the notation of {@code differential/commands.txt}; forms of absent plugins are skipped. */
+  /**
+   * Command templates in the notation of {@code differential/commands.txt}. A template is skipped
+   * if the plugin for its command is not installed.
+   */
   private static final String FORMS =
       """
       =9 HSETEX {hash} [FNX|FXX] [EX {sec}|PX {ms}|PX {soon}|EXAT {secat}|PXAT {msat}|KEEPTTL] {pairs}
@@ -65,7 +68,7 @@ public final class LaterWrites {
   private final Set<String> sent = new TreeSet<>();
   private long sequence;
 
-  /** A run with this seed. */
+  /** Creates a run with the given random seed. */
   public LaterWrites(long seed) {
     this.seed = seed;
     random = new SplittableRandom(seed);
@@ -73,7 +76,8 @@ public final class LaterWrites {
   }
 
   /**
-   * Runs and compares. Also fails if any post-7.0 write command was never sent.
+   * Sends random writes to the master, and compares the data of all servers. Also fails if any
+   * write command newer than Redis 7.0 was never sent.
    *
    * @param mixed whether half of the commands are Redis 7.0 commands
    */
@@ -174,7 +178,10 @@ public final class LaterWrites {
     return command;
   }
 
-  /** Covers RESTORE and BF.LOADCHUNK, whose arguments come from another command's reply. */
+  /**
+   * Copies values with RESTORE and BF.LOADCHUNK. Templates cannot generate these commands, because
+   * their arguments come from another command's reply.
+   */
   private void copyInParts(RespClient client) {
     if (client.call("DUMP", "hash:" + random.nextInt(5)) instanceof byte[] payload) {
       client.call("RESTORE", "hash:" + random.nextInt(5), 0, payload, "REPLACE");
@@ -190,10 +197,11 @@ public final class LaterWrites {
     }
   }
 
-  /** Waits until all short TTLs have expired, then returns the now stable contents. */
+  /** Waits until all short TTLs have expired, then returns the master's data. */
   private static Map<String, String> settled(Peer master) throws InterruptedException {
     Thread.sleep(2L * RandomArguments.SOON_MILLIS);
-    // A digest includes expired fields until active expiry deletes them; reads only hide them.
+    // Wait for active expiry to delete the expired hash fields. Reads hide those fields, but the
+    // digest still includes them.
     await().pollInSameThread().until(() -> !storesExpiredFields(master.client()));
     return contents(master);
   }

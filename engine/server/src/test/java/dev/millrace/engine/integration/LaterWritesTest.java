@@ -4,7 +4,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** See {@link LaterWrites}. Set the seed with {@code -Dmillrace.differential.seed=N}. */
+/**
+ * Runs {@link LaterWrites}, the consistency check for write commands newer than Redis 7.0. Set the
+ * seed with {@code -Dmillrace.differential.seed=N}.
+ */
 @Timeout(300)
 @Tag("server")
 class LaterWritesTest {

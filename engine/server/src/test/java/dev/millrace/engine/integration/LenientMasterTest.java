@@ -30,7 +30,8 @@ class LenientMasterTest {
   private static final String LATE = "5000000000000";
 
   /**
-   * Writes, and a read that shows their effect. K is replaced by a unique key.
+   * A test case: write commands, a read command, and the expected reply to the read. K in a command
+   * is replaced by a unique key.
    *
    * @param writes commands separated by semicolons
    */
@@ -119,7 +120,10 @@ class LenientMasterTest {
     }
   }
 
-  /** A master rewrites the last expiry of MSETEX to PXAT, and leaves an earlier one as it is. */
+  /**
+   * Returns the command as a master would propagate it. If MSETEX has several expiry options, only
+   * the last is rewritten to PXAT.
+   */
   private static Object[] propagated(Object[] command) {
     if (command[0].equals("MSETEX")) {
       command[command.length - 2] = command[command.length - 2].toString().replace("EXAT", "PXAT");

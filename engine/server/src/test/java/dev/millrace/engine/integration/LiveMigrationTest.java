@@ -69,8 +69,9 @@ class LiveMigrationTest {
   }
 
   /**
-   * Omits the commands that make even Redis's own replicas diverge. For those, {@link
-   * LaterDifferentialTest} compares a Millrace replica with a Redis replica.
+   * Returns a random Redis Stream command that Redis replicates exactly. Some commands make even
+   * Redis's own replicas diverge; {@link LaterDifferentialTest} covers those by comparing a
+   * Millrace replica with a Redis replica.
    */
   private Object[] propagatedByRedis() {
     Object[] command = streams.later();
@@ -118,7 +119,10 @@ class LiveMigrationTest {
     }
   }
 
-  /** Values and expiry times, because DEBUG DIGEST differs between versions. */
+  /**
+   * Returns all values and expiry times for comparison. DEBUG DIGEST cannot be used, because it
+   * differs between server versions.
+   */
   private static Map<String, String> contents(RespClient client) {
     Map<String, String> contents = new TreeMap<>();
     contents.put("streams", StreamLoad.contents(client).toString());

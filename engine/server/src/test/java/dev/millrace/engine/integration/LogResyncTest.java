@@ -47,7 +47,7 @@ class LogResyncTest {
         Signals.freeze(replica.processId());
         Followers.cutLinks(master);
         Traffic.set(master.port(), "missed", 2000, 1000, MISSED_BYTES);
-        // The journal lags slightly behind the acknowledged writes.
+        // Wait, because AOF writes lag slightly behind the replies to clients.
         await().until(() -> master.infoNumber("replication", "log_segments") > 5);
         Signals.thaw(replica.processId());
         long atReturn = writer.acknowledged();
@@ -101,7 +101,8 @@ class LogResyncTest {
       Followers.takeAway(master, replica);
       Traffic.set(master.port(), "missed", 2000, 1000, MISSED_BYTES);
       String id = master.infoField("replication", "master_replid");
-      // What the journal has written is in the page cache, and survives a kill of the process.
+      // Wait for the AOF write only. The page cache survives a kill of the process, so no fsync is
+      // needed.
       long offset = master.offset();
       await().until(() -> master.infoNumber("replication", "log_written_offset") >= offset);
 
@@ -129,7 +130,8 @@ class LogResyncTest {
   @Test
   @Tag("long")
   void l5_aReplicaAheadOfTheRecoveredMasterShouldGetAFullSync() throws Exception {
-    // Without fsync the ledger promises nothing about the tail, as after a power cut.
+    // With appendfsync no, the end of the AOF is never recorded as durable. Truncating it therefore
+    // looks like a power failure.
     try (LiveServer master = LiveServer.start("--appendfsync", "no");
         RealRedis ahead = Followers.stock(master.port());
         RealRedis behind = Followers.stock(master.port())) {
@@ -182,12 +184,14 @@ class LogResyncTest {
       link.speed(2 * MEGABYTE);
       Traffic.set(master.port(), "burst", 64, valueBytes, 3 * burst);
 
-      // The backlog shrinks once the journal catches up, except for 64 pooled 1 MB blocks. If the
-      // slow replica were buffered in memory, the whole burst would stay resident.
+      // Once the AOF has caught up, the backlog frees its memory, except for a pool of 64 blocks of
+      // 1 MB. If the master buffered the slow replica's data in memory, the whole burst would stay
+      // resident.
       await()
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(() -> assertThat(residentBytes(master) - resident).isLessThan(burst));
-      // The kernel's socket buffer drains first, which takes a few megabytes, or several seconds.
+      // Before the master switches the replica to the AOF, the kernel's socket buffer must drain.
+      // That buffer holds a few megabytes, so allow several seconds.
       await()
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(() ->

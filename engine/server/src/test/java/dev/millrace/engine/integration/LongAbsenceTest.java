@@ -82,7 +82,8 @@ class LongAbsenceTest {
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitLink(replica);
         Followers.takeAway(master, replica);
-        // Miss both a clean restart and a crash, which covers each case in one resync.
+        // The replica misses both a clean restart and a crash of the master, so that one resync
+        // covers both cases.
         missARestart(master, master::stop);
         missARestart(master, master::kill);
 
@@ -145,7 +146,10 @@ class LongAbsenceTest {
     return values.stream().sorted().skip(values.size() / 2).findFirst().orElseThrow();
   }
 
-  /** The writers' p99 before and during one transfer, each as the median over time windows. */
+  /**
+   * The p99 write latency before and during one resync. Each figure is the median of the p99 values
+   * of several time intervals.
+   */
   private record Round(int number, long beforeNanos, long duringNanos, int windows) {
     boolean isUnstalled() {
       return duringNanos < 2 * beforeNanos;

@@ -24,7 +24,10 @@ class ManyReturnsTest {
   private static final int RECEIVE_BUFFER_BYTES = 32 << 10;
   private static final int PIECE_BYTES = 64 << 10;
 
-  /** Connects a replica that sends PSYNC but does not read until the test does so. */
+  /**
+   * Connects as a replica and starts a partial resync. The replication stream stays unread until
+   * the caller reads it.
+   */
   private static RespClient returning(int port, String id) {
     // Use a small receive buffer, so that the transfer cannot finish before the test reads.
     RespClient replica = RespClient.connect(port, RECEIVE_BUFFER_BYTES);

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a master configured by a host name whose address changes, as is common in a cloud. */
+/**
+ * Tests a replica that knows its master by host name, when the IP address for that name changes.
+ * This is common in the cloud.
+ */
 @Timeout(60)
 @Tag("server")
 class MasterByNameTest {

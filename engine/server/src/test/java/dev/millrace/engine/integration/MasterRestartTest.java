@@ -84,7 +84,8 @@ class MasterRestartTest {
       delete(log);
       copy(backup, log);
       try (InProcessServer master = master()) {
-        // Write past the replicas' offsets, so that those offsets also exist in the new history.
+        // Write until the restored master is ahead of the replicas, so that their PSYNC offsets
+        // look valid.
         Traffic.set(master.port(), "other", 20, 20, 20_000);
         Signals.thaw(stock.processId());
         try (InProcessServer ours = start("ours", FOLLOWS)) {

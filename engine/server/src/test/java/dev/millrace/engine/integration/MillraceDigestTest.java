@@ -130,7 +130,10 @@ class MillraceDigestTest {
     }
   }
 
-  /** DEBUG DIGEST ignores expiry times and stream metadata such as consumer groups. */
+  /**
+   * Like DEBUG DIGEST, the overall digest ignores expiry times and stream metadata such as consumer
+   * groups. The digests from the PARTS option include them.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

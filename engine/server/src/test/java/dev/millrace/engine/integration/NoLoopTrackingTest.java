@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Broadcast tracking with NOLOOP, when two clients write a key in one round. */
+/**
+ * Tests CLIENT TRACKING with BCAST and NOLOOP, when two clients write the same key in one executor
+ * loop iteration.
+ */
 @Tag("server")
 @Timeout(60)
 class NoLoopTrackingTest {

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Under heavy writes, sends to replicas are batched. That must not delay WAIT. */
+/**
+ * Under heavy write load, the master batches the data that it sends to replicas. Checks that this
+ * batching does not delay WAIT.
+ */
 @Timeout(120)
 @Tag("server")
 @Tag("long")

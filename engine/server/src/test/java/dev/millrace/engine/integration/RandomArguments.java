@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
- * Generates arguments of which about half are valid: few keys, so that commands collide; boundary
- * numbers, binary data and long values. Nothing depends on the clock: an expiry is either in the
- * past or far in the future.
+ * Generates random command arguments, about half of them valid. It uses few keys, so that commands
+ * affect each other. It covers boundary numbers, binary data and long values. Results do not depend
+ * on the clock, because an expiry is either in the past or far in the future.
  *
  * <p>Owned by: the test's thread.
  */
@@ -16,7 +16,10 @@ final class RandomArguments {
   /** How many databases are used. */
   static final int DATABASES = 3;
 
-  /** The longest time to live of the kind {@code soon}, which the differential run does not use. */
+  /**
+   * The longest TTL generated for the template argument {@code soon}. Comparisons with Redis do not
+   * use that argument.
+   */
   static final int SOON_MILLIS = 10;
 
   private static final int KEYS_PER_KIND = 5;
@@ -26,12 +29,16 @@ final class RandomArguments {
   };
 
   /**
-   * Key kinds that never get the wrong type: equal-score sorted sets, and lists. On other values,
-   * the commands that use them give unordered or random replies.
+   * Prefixes of keys that are never swapped for a key of another type: "lex" (sorted sets with
+   * equal scores) and "seq" (lists). The commands that use these keys would give unordered or
+   * random replies on other values.
    */
   private static final List<String> ALWAYS_OF_A_KIND = List.of("lex", "seq");
 
-  /** Whether the argument is a fixed-type key. Replacing it would make the reply unspecified. */
+  /**
+   * Returns whether the argument is a key with a prefix in {@link #ALWAYS_OF_A_KIND}. Replacing
+   * such a key would make the reply unspecified.
+   */
   static boolean isAlwaysOfAKind(Object argument) {
     return ALWAYS_OF_A_KIND.stream().anyMatch(kind -> argument.toString().startsWith(kind + ":"));
   }
@@ -94,12 +101,15 @@ final class RandomArguments {
     return random.nextInt(bound);
   }
 
-  /** An edge-case argument that most commands reject. */
+  /** Returns an edge-case argument that most commands reject. */
   Object edge() {
     return EDGES[random.nextInt(EDGES.length)];
   }
 
-  /** Appends one argument of the given kind, or several for compound kinds. */
+  /**
+   * Appends a random value for the given kind of template argument. Some kinds, such as "fields",
+   * expand to several arguments.
+   */
   void append(String kind, List<Object> to) {
     if (kind.startsWith("keys:")) {
       lastKeys = 1 + random.nextInt(3);
@@ -231,7 +241,8 @@ final class RandomArguments {
   }
 
   /**
-   * A TTL that is occasionally in the past, and otherwise long and well separated from the others.
+   * Returns a long TTL that is far from the other generated TTLs, or occasionally a zero or
+   * negative TTL.
    */
   private long secondsToLive() {
     return chance(40) ? -random.nextInt(3) : 100_000 + 100_000L * (moments++ % 5000);

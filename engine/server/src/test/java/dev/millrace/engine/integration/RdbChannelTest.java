@@ -80,7 +80,8 @@ class RdbChannelTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.info("replication").toString()).contains("state=online");
-      // It is now an ordinary replica: it acknowledges offsets and can partially resync.
+      // After the sync, the replica behaves normally: it acknowledges offsets and can partially
+      // resync.
       master.client().text("SET", "after", "sync");
       assertThat(master.client().call("WAIT", "1", "10000")).isEqualTo(1L);
       master.client().text("CLIENT", "KILL", "TYPE", "replica");
@@ -251,7 +252,10 @@ class RdbChannelTest {
     }
   }
 
-  /** Scripts the main channel: +RDBCHANNELSYNC, then a batch of INCR commands. */
+  /**
+   * Returns the fake master's script for the main channel, which sends +RDBCHANNELSYNC and then a
+   * batch of INCR commands.
+   */
   private static ScriptedMaster.Script streaming(AtomicLong sent, int increments) {
     return link -> {
       link.shakeHands();
@@ -268,7 +272,10 @@ class RdbChannelTest {
     };
   }
 
-  /** Scripts the RDB channel: sends the RDB with an EOF marker, as in a diskless sync. */
+  /**
+   * Returns the fake master's script for the RDB channel, which sends the RDB with an EOF marker,
+   * as in a diskless sync.
+   */
   private static ScriptedMaster.Script base(CountDownLatch hold) {
     return link -> {
       String mark = "m".repeat(40);

@@ -22,13 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** RDB files with every type and encoding, from Redis to Millrace and back. */
+/** Checks that Redis and Millrace can load each other's RDB files, with every type and encoding. */
 @Timeout(120)
 @Tag("server")
 class RdbExchangeTest {
   private static final String[] RDB_ONLY = {"--appendonly", "no"};
 
-  /** Sizes on both sides of every threshold. */
+  /** Collection sizes below and above each limit at which the encoding changes. */
   private static final int[] SIZES = {1, 5, 130, 600, 1200};
 
   /** A ziplist containing a, 1, b, 2. */

@@ -98,7 +98,8 @@ class RejoinTest {
 
       List<Path> discardedTailFiles = discardedTailFiles(old);
       assertThat(discardedTailFiles).hasSize(1);
-      // The master may have emitted another SELECT after its replica disconnected.
+      // Ignore SELECT commands, because the old master may have emitted an extra one after its
+      // replica disconnected.
       String kept = Files.readString(discardedTailFiles.getFirst(), StandardCharsets.ISO_8859_1);
       assertThat(kept.replace("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "")).isEqualTo(lost(3));
 
@@ -112,7 +113,10 @@ class RejoinTest {
     }
   }
 
-  /** Syncs a replica, breaks its link so that it misses the given writes, then promotes it. */
+  /**
+   * Promotes a replica that has missed some writes. First syncs the replica, then breaks its link
+   * and runs the writes on the old master.
+   */
   private static void promoteWithout(Peer old, SlowLink link, Peer next, Runnable missed) {
     next.follow(link.port());
     Followers.awaitOffset(old, next);
@@ -196,7 +200,8 @@ class RejoinTest {
       long copies = third.infoNumber("stats", "sync_full");
       long copiesOfFirst = first.infoNumber("stats", "sync_full");
 
-      // Its sub-replica also has the discarded writes and must roll back too.
+      // The first server's own replica also has the discarded writes, so both servers must roll
+      // back.
       first.follow(third.port());
       Followers.awaitEqual(third, first, chained);
       assertThat(third.infoNumber("stats", "sync_full")).as(() -> resyncs(third)).isEqualTo(copies);
@@ -208,7 +213,8 @@ class RejoinTest {
   }
 
   /**
-   * A rewrite after the divergence point retains the previous base if aof-retention-size allows.
+   * A rollback needs a base snapshot from before the divergence point. An AOF rewrite keeps that
+   * snapshot if aof-retention-size allows.
    */
   @ParameterizedTest
   @CsvSource({"1gb,0,", "0,1,no base from before the divergence point is retained"})

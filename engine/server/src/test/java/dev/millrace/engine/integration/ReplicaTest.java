@@ -340,7 +340,8 @@ class ReplicaTest {
       assertThat(second.infoNumber("stats", "sync_full")).isZero();
       assertThat(second.infoNumber("stats", "sync_partial_ok")).isEqualTo(2);
 
-      // Fail back: the second server's history is a prefix of the new master's.
+      // Fail back to the first server. The second server has no writes that the first lacks, so a
+      // partial resync suffices.
       first.client().text("REPLICAOF", "NO", "ONE");
       first.client().text("SET", "back", "again");
       long fullSyncs = first.infoNumber("stats", "sync_full");

@@ -126,9 +126,10 @@ final class ReplicationChain implements AutoCloseable {
   }
 
   /**
-   * Promotes the second server. The old master becomes its replica, and the third server replicates
-   * from the old master. Writes are paused first, as in any manual failover: even an unreplicated
-   * expiry DEL or PING would make the histories diverge.
+   * Promotes the second server. The old master becomes a replica of the new master, and the third
+   * server replicates from the old master. Writes are paused first, as in any manual failover.
+   * Otherwise even one unreplicated PING, or a DEL for an expired key, would make the servers
+   * diverge.
    */
   void promoteSecond() {
     Node old = head();
@@ -174,7 +175,9 @@ final class ReplicationChain implements AutoCloseable {
     Followers.awaitEqual(chain.getFirst().server, replicas);
   }
 
-  /** Compares the overlapping ranges of all Millrace AOFs byte by byte (L1). */
+  /**
+   * Checks that the AOFs of all Millrace servers hold the same bytes at the same offsets (law L1).
+   */
   void compareLogs() throws IOException {
     Path first = null;
     for (Node node : nodes) {
@@ -186,7 +189,7 @@ final class ReplicationChain implements AutoCloseable {
           .atMost(Followers.PATIENCE)
           .until(() -> millrace.infoNumber("replication", "log_written_offset") >= offset);
       Path log = millrace.logDirectory();
-      // A DEL for an expired key may have been appended since.
+      // The AOF may have grown since the offset was read, by a DEL for an expired key.
       assertThat(Segments.end(log)).isGreaterThanOrEqualTo(offset);
       if (first == null) {
         first = log;
@@ -196,7 +199,9 @@ final class ReplicationChain implements AutoCloseable {
     }
   }
 
-  /** Compares in chunks, because after many rounds an AOF exceeds the test's heap. */
+  /**
+   * Compares two AOFs in chunks, because after a long run an AOF does not fit in the test's heap.
+   */
   private static void compareLogs(Path one, Path other) throws IOException {
     long from =
         Math.max(

@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs rounds of writes and faults on three-server chains: a temporary link failure at a random
- * byte, a restart, a kill or a promotion. After each round the datasets must match without a full
- * sync. At the end the AOFs must match too.
+ * Runs rounds of writes on a replication chain of three servers. Each round injects one fault: a
+ * temporary link failure at a random byte, a restart, a kill or a promotion. After each round the
+ * datasets must match, and no full sync may have happened. At the end the AOFs must match too.
  *
  * <p>Run longer with {@code -Dmillrace.rounds=500}; vary the faults with {@code
  * -Dmillrace.rounds.seed=N}.
@@ -31,7 +31,10 @@ class ReplicationRoundsTest {
   private static final String DEFAULT_BACKLOG = "1mb";
   private static final String AMPLE_BACKLOG = "512mb";
 
-  /** Large enough for a disconnected replica to fall out of Redis's default backlog. */
+  /**
+   * The maximum size of a burst of writes. It exceeds Redis's default backlog, so that a
+   * disconnected replica can fall out of the backlog.
+   */
   private static final int BYTES_MAX = 3 << 20;
 
   private final SplittableRandom random = new SplittableRandom(SEED);
@@ -58,7 +61,8 @@ class ReplicationRoundsTest {
   }
 
   /**
-   * Baseline: counts the full syncs that stock Redis needs. Restarts, skipped here, would add more.
+   * A baseline for comparison: counts the full syncs that a chain of stock Redis servers needs.
+   * This test skips restarts, which would cause even more full syncs.
    */
   @ParameterizedTest
   @ValueSource(strings = "RRR")
@@ -113,7 +117,7 @@ class ReplicationRoundsTest {
     };
   }
 
-  /** Writes to the master: many strings, and a few of every other type. */
+  /** Writes many strings to the master, and a few values of every other type. */
   private void write(ReplicationChain chain, int round, int bytes) {
     int port = chain.head().server.port();
     Traffic.set(port, "round:" + round % 8, 500, 1 + random.nextInt(3000), bytes);

@@ -12,8 +12,8 @@ final class Replies {
   private static final long CLOCK_MILLIS = 60_000;
 
   /**
-   * XINFO fields whose values are ignored, because they describe the stream's internal tree, which
-   * differs between the servers.
+   * XINFO fields to ignore in comparisons. They describe a stream's internal tree, which differs
+   * between Millrace and Redis.
    */
   private static final List<String> IMPLEMENTATION_FIELDS =
       List.of("radix-tree-keys", "radix-tree-nodes");
@@ -66,12 +66,15 @@ final class Replies {
     return true;
   }
 
-  /** The text of a bulk or simple string. */
+  /** Strips the leading '$' from a bulk string item. Returns other items unchanged. */
   private static String a(String item) {
     return item.startsWith("$") ? item.substring(1) : item;
   }
 
-  /** Returns all scalars and aggregate headers in order. */
+  /**
+   * Flattens the reply into a list of its scalar values and its aggregate headers, such as array
+   * lengths.
+   */
   private List<String> flat() {
     List<String> items = new ArrayList<>();
     while (at < text.length()) {
@@ -95,7 +98,10 @@ final class Replies {
     return head + elements;
   }
 
-  /** Reads a scalar with its content, or an aggregate header. */
+  /**
+   * Reads the next RESP item: either a scalar value, or the header of an aggregate such as an
+   * array.
+   */
   private String item() {
     int lineEnd = text.indexOf('\r', at);
     String line = text.substring(at, lineEnd);

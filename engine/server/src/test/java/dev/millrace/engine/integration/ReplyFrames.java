@@ -21,7 +21,7 @@ final class ReplyFrames {
     this.in = in;
   }
 
-  /** The bytes of the next reply. */
+  /** Reads the next reply and returns its raw bytes. */
   byte[] next() throws IOException {
     start = position;
     skipReply();
@@ -52,7 +52,7 @@ final class ReplyFrames {
 
   private void skipLine() throws IOException {
     while (oneByte() != '\n') {
-      // up to the end of the line
+      // Skip to the end of the line.
     }
   }
 

@@ -78,7 +78,8 @@ class RestartTest {
       assertThat(server.offset()).isEqualTo(offset);
       assertThat(server.log()).contains("keys from the base and 2 commands");
       try (Stream<Path> files = Files.list(server.logDirectory())) {
-        // The previous base is retained for a while, in case of a rollback.
+        // Expect two RDB files, because the previous base snapshot is retained for a while in case
+        // of a rollback.
         assertThat(files.filter(file -> file.toString().endsWith(".rdb"))).hasSize(2);
       }
       // With no writes since the restart, a rewrite does not start a new segment.
@@ -214,7 +215,8 @@ class RestartTest {
     client.text("BGSAVE");
     eventually(() -> server.infoNumber("persistence", "current_save_keys_processed") > 0);
     client.text("FLUSHALL");
-    // An empty save always follows the one in progress. INFO does not report it.
+    // After the running BGSAVE, the server saves again, now with an empty dataset. INFO does not
+    // report that second save, so watch the file size.
     eventually(() -> Files.size(server.directory().resolve("dump.rdb")) < 1000);
     server.kill();
     server.restart();

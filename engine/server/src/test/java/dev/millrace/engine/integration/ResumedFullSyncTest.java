@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A full sync between Millrace servers continues where it broke. */
+/** Tests that an interrupted full sync between Millrace servers resumes where it stopped. */
 @Tag("server")
 @Timeout(120)
 class ResumedFullSyncTest {
@@ -76,7 +76,10 @@ class ResumedFullSyncTest {
     return master.infoNumber("replication", "repl_resumed_bases");
   }
 
-  /** The write after each break rules out that the master merely reuses an unchanged base. */
+  /**
+   * Runs a full sync, interrupts it twice, and checks that it resumes. A write follows each
+   * interruption, so that the master cannot simply reuse a snapshot that is still current.
+   */
   private static void syncThroughTwoBreaks(Peer master, SlowLink link, Peer replica) {
     beginAndBreak(link, BASE_BYTES / 3, replica);
     master.client().text("INCR", "breaks");
@@ -222,7 +225,8 @@ class ResumedFullSyncTest {
 
     Path base = BrokenSync.files(master.logDirectory(), "base-").getFirst();
     byte[] before = Files.readAllBytes(base);
-    // The header has the time in seconds.
+    // Rewrite until the snapshot file differs. The timestamp in its header changes only once per
+    // second.
     await()
         .atMost(Followers.PATIENCE)
         .until(() -> {
@@ -259,7 +263,8 @@ class ResumedFullSyncTest {
 
   @Test
   void l5_aPartThatWasCorruptedOnDiskIsNeverInstalled() throws IOException {
-    // Without the RDB's own checksum, nothing else would notice.
+    // Disable the RDB checksum, so that only the verification of resumed transfers can detect the
+    // corruption.
     InProcessServer master = start("master", "--rdbchecksum", "no");
     InProcessServer replica = start("replica", "--rdbchecksum", "no");
     replica.client().text("SET", "old", "data");

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests MILLRACE RESYNCS, which reports the sync requests recorded in the ledger. */
+/**
+ * Tests MILLRACE RESYNCS, which lists past sync requests from replicas. The requests are stored in
+ * the AOF's metadata (the ledger).
+ */
 @Timeout(120)
 @SuppressWarnings("NullAway") // a null reply would fail the test anyway
 @Tag("server")

@@ -13,19 +13,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A seeded client pipeline, including how the client reads replies and disconnects. Indices 0 to 15
- * cover every combination of ending and size. Each write is a transaction that also increments
- * {@link #STEPS_KEY}.
+ * A random pipeline of commands, generated from a seed. It also defines how the client reads the
+ * replies and how it disconnects. Indices 0 to 15 cover every combination of pipeline size and kind
+ * of disconnect. Each write is a transaction that also increments {@link #STEPS_KEY}.
  *
  * @param writesMax maximum number of writes; the pipeline stops before exceeding it
  */
 record SeededPipeline(long seed, int index, int writesMax) {
   static final String STEPS_KEY = "steps";
 
-  /** The first index with the largest size. */
+  /** The lowest index that selects the largest pipeline size. */
   static final int FIRST_LARGE = 12;
 
-  /** The largest size overflows both the server's reply buffer and the socket's request buffers. */
+  /**
+   * The maximum number of steps for each pipeline size. The largest pipeline overflows both the
+   * server's reply buffer and the socket's request buffers.
+   */
   private static final int[] STEPS_MAX = {3, 100, 2_000, 24_000};
 
   private static final String BIG_KEY = "k".repeat(2_000);
@@ -44,7 +47,7 @@ record SeededPipeline(long seed, int index, int writesMax) {
     SLOWLY_MEANWHILE
   }
 
-  /** The length and a hash of the replies. */
+  /** A summary of the received replies: their total length and a hash. */
   record Received(long bytes, long hash) {
     Received followedBy(String text) {
       return followedBy(text.getBytes(StandardCharsets.US_ASCII), text.length());
@@ -76,7 +79,10 @@ record SeededPipeline(long seed, int index, int writesMax) {
     return STEPS_MAX[index / Ending.values().length % STEPS_MAX.length];
   }
 
-  /** Sends the pipeline and reads until the server closes; after a reset, nothing is read. */
+  /**
+   * Sends the pipeline, and reads replies until the server closes the connection. If the pipeline
+   * ends with a reset, reads nothing.
+   */
   Received converse(Socket socket, Ending ending) throws Exception {
     socket.setSoTimeout(TIMEOUT_MILLIS);
     SplittableRandom random = new SplittableRandom(seed + index);
@@ -119,8 +125,9 @@ record SeededPipeline(long seed, int index, int writesMax) {
     OutputStream out =
         new BufferedOutputStream(socket.getOutputStream(), random.nextInt(1_000, 100_000));
     int steps = random.nextInt(stepsMax() * 7 / 8, stepsMax() + 1);
-    // Block only with QUIT: EOF cancels a blocked command, and Redis 8.8 never reports a protocol
-    // error received in the same read as a blocking command.
+    // Use a blocking command only if the pipeline ends with QUIT. EOF would cancel the blocked
+    // command. Redis 8.8 also never reports a protocol error that arrives in the same read as a
+    // blocking command.
     boolean mayBlock = ending() == Ending.QUIT;
     int writes = 0;
     for (int step = 0; step < steps; step++) {

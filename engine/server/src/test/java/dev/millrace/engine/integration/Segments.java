@@ -41,7 +41,7 @@ final class Segments {
     return all.toByteArray();
   }
 
-  /** Replication offset after the last byte. */
+  /** Returns the replication offset just after the AOF's last byte. */
   static long end(Path logDirectory) throws IOException {
     Path last = of(logDirectory).getLast();
     return start(last) + Files.size(last);

@@ -31,7 +31,10 @@ class SilentLinkTest {
   private static final long FAST = 1L << 32;
   private static final int TIMEOUT_SECONDS = 4;
 
-  /** Slack for a loaded machine, on top of the one second that the specification allows. */
+  /**
+   * Extra time for a loaded machine to detect a timeout. The specification itself allows detection
+   * to be one second late.
+   */
   private static final int GRACE_SECONDS = 3;
 
   private static final String[] TIMEOUT = {

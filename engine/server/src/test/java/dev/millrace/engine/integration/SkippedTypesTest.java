@@ -23,7 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code skip-unsupported-types}, with arrays and vector sets from Redis 8.8. */
+/**
+ * Tests the {@code skip-unsupported-types} directive, using arrays and vector sets from Redis 8.8.
+ */
 @Timeout(120)
 @Tag("server")
 @Tag("long")

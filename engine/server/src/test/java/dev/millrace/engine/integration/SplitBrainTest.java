@@ -34,7 +34,7 @@ class SplitBrainTest {
   private static final int LAG_SECONDS = 2;
   private static final int DIVERGENT_WRITES = 50;
 
-  /** The replica that is promoted is a Millrace or a stock server. */
+  /** The parameter selects whether the promoted replica is Millrace or stock Redis. */
   @ParameterizedTest
   @ValueSource(strings = {"millrace", "redis"})
   void l5_theOldMasterShouldDiscardWritesAfterTheDivergencePoint(String promoted) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A replica whose link is up does not count as current while its data is old. */
+/** Checks that a replica with old data counts as stale, even while its master link is up. */
 @Timeout(180)
 @Tag("server")
 class StaleReplicaTest {
@@ -123,7 +123,8 @@ class StaleReplicaTest {
       long left = replica.offset();
       replica.stop();
       Traffic.set(master.port(), "key", 4000, 1000, 4 * GAP_BYTES);
-      // Verifying the segment at a fraction of this rate would take many minutes.
+      // The master verifies a segment before sending it. If this low rate limit also throttled the
+      // verification, the resync would not start for many minutes.
       master.client().text("CONFIG", "SET", "repl-transfer-max-rate", 2000);
 
       replica.restart();

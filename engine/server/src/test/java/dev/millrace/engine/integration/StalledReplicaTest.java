@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StalledReplicaTest {
   private static final int RECEIVE_BUFFER_BYTES = 4096;
 
-  /** Exceeds the socket buffer plus the connection's output queue. */
+  /** The value size, chosen to exceed the socket buffer plus the connection's output queue. */
   private static final int BYTES = 8_000_000;
 
   private final byte[] value = new byte[BYTES];

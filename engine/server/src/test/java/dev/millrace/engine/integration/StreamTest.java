@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Byte-level tests of the replication stream, in the segments and as sent to replicas. */
+/**
+ * Checks the exact bytes of the replication stream, both in the AOF segments and as sent to
+ * replicas.
+ */
 @Timeout(120)
 @Tag("server")
 class StreamTest {

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code repl-sync-less}: a cache replica starts empty and receives only new writes. */
+/**
+ * Tests {@code repl-sync-less}, with which a replica that serves as a cache skips the full sync. It
+ * starts empty and receives only new writes.
+ */
 @Timeout(180)
 @Tag("server")
 class SyncLessTest {
@@ -55,7 +58,7 @@ class SyncLessTest {
       assertThat(cache.text("DBSIZE")).isEqualTo("3");
       assertThat(replica.infoNumber("replication", "repl_sync_less_failed_commands")).isEqualTo(4);
 
-      // Like any replica, it partially resyncs after a disconnect.
+      // A sync-less replica partially resyncs after a disconnect, like any other replica.
       client.text("CLIENT", "KILL", "TYPE", "replica");
       client.text("SET", "after", "cut");
       awaitCaughtUp(master, replica);
@@ -65,7 +68,7 @@ class SyncLessTest {
       assertThat(master.infoNumber("replication", "repl_bytes_from_base")).isZero();
       assertThat(master.client().call("WAIT", "1", "10000")).isEqualTo(1L);
 
-      // After a restart it resumes from the end of its AOF.
+      // After a restart, the replica resumes from the end of its AOF.
       replica.stop();
       client.text("SET", "while", "away");
       replica.restart();
@@ -114,7 +117,10 @@ class SyncLessTest {
     }
   }
 
-  /** Its AOF has the master's stream but not its dataset, and must be recreated on promotion. */
+  /**
+   * A sync-less replica's AOF holds the master's replication stream but not the master's dataset.
+   * Promotion must therefore recreate the AOF.
+   */
   @Test
   void aPromotedSyncLessReplicaShouldPersistItsWritesBeforeShutdown() {
     try (InProcessServer master = InProcessServer.start();

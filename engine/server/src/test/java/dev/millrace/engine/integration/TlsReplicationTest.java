@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that replication over TLS, which cannot use {@code sendfile}, delivers the same bytes. */
+/**
+ * Checks that the replication stream arrives unchanged over TLS, where the master cannot use {@code
+ * sendfile}.
+ */
 @Timeout(180)
 @Tag("server")
 class TlsReplicationTest {

@@ -280,7 +280,10 @@ class TlsTest {
     }
   }
 
-  /** In TLS 1.3, a client sees that it was rejected only on its first read. */
+  /**
+   * Connects with the given client certificate, sends PING and reads the reply. The read is needed
+   * because a TLS 1.3 client learns of a rejection only when it first reads.
+   */
   private String ping(@Nullable X509Bundle shown) throws Exception {
     try (SSLSocket socket = certificates.connect(port, shown)) {
       socket.getOutputStream().write("PING\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -359,7 +362,7 @@ class TlsTest {
 
       certificates.write("server", certificates.issue("renewed", 10));
       assertThat(server.client().text("CONFIG", "SET", "tls-cert-file", file)).isEqualTo("OK");
-      // The CA certificate is valid for one day.
+      // The CA certificate expires first, within one day, so INFO reports that expiry.
       assertThat(server.infoNumber("server", "tls_cert_expires_in_seconds")).isBetween(1L, day);
 
       certificates.write("server", certificates.issue("old", -2));
@@ -424,7 +427,8 @@ class TlsTest {
           stalled.add(socket);
           socket.getOutputStream().write(beginning);
         }
-        // A later client still connects; by then the earlier input has been read.
+        // A new client can still connect. Once it has its reply, the server has also read the input
+        // of the stalled clients.
         assertThat(ping(client)).isEqualTo("+PONG");
         assertThat((usedHeapBytes() - before) / (STALLED / beginnings.size()))
             .as("held for each that sent %d bytes", beginning.length)
@@ -440,7 +444,10 @@ class TlsTest {
     }
   }
 
-  /** Returns heap usage. Off-heap buffers have a fixed size; an incomplete record occupies one. */
+  /**
+   * Returns the heap usage after a GC. Off-heap memory is not measured: an incomplete TLS record
+   * occupies just one fixed-size buffer there.
+   */
   private static long usedHeapBytes() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();

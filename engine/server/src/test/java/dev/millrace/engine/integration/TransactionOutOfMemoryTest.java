@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Compares MULTI with Redis when {@code maxmemory} is exceeded. */
+/** Checks that MULTI behaves as in Redis when {@code maxmemory} is exceeded. */
 @Timeout(60)
 @Tag("server")
 class TransactionOutOfMemoryTest {

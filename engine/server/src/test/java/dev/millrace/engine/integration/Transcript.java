@@ -13,7 +13,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Plays commands of several clients against one server and checks the replies. Lines:
+ * Runs a script of commands from several clients against one server, and checks the replies. Each
+ * line of the script has one of these forms:
  *
  * <pre>
  * 1 SET k v              client 1 sends a command, whose reply must not be an error

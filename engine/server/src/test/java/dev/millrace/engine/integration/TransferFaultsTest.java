@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests faults during segment transfer: the link breaks at any byte, the master dies, or the
- * segment is deleted or truncated.
+ * Tests faults while a master sends AOF segments to a replica: the link breaks at any byte, the
+ * master dies, or a segment is deleted or truncated.
  *
  * <p>Run longer with {@code -Dmillrace.cuts=1000} and {@code -Dmillrace.kills=100}; vary the faults
  * with {@code -Dmillrace.cuts.seed=N}.
@@ -144,7 +144,8 @@ class TransferFaultsTest {
   @Test
   @Tag("long")
   void truncatingASegmentShouldAbortItsTransferWithoutSpinning() throws Exception {
-    // The segment exceeds the socket buffers, so it is truncated in mid-transfer.
+    // Use a segment larger than the socket buffers, so that its transfer is still running when the
+    // test truncates it.
     try (LiveServer master =
         LiveServer.start(
             "--repl-backlog-size",
@@ -176,14 +177,14 @@ class TransferFaultsTest {
         awaitNoTransfers(master);
         long idleFrom = cpuTicks(master);
         Thread.sleep(1000);
-        // A spinning sender would use all 100 ticks per second.
+        // A sender in a busy loop would use 100 CPU ticks in this second.
         assertThat(cpuTicks(master) - idleFrom).isLessThan(50);
       }
       assertThat(master.client().text("PING")).isEqualTo("PONG");
     }
   }
 
-  /** Returns the offset of each segment boundary and the offsets on either side. */
+  /** Returns the offset of each segment boundary, plus the offsets one byte before and after it. */
   private static TreeSet<Integer> segmentBoundaries(Path logDirectory, int end) throws IOException {
     TreeSet<Integer> cuts = new TreeSet<>();
     for (Path segment : Segments.of(logDirectory)) {

@@ -19,9 +19,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * Pipelines the same random commands to two servers over pairs of connections, and compares every
- * reply. Half of the pairs use RESP3. Only one pair has commands in flight at a time, so both
- * servers see the same order.
+ * Pipelines the same random commands to two servers, and compares every reply. It uses several
+ * pairs of connections, with one connection to each server. Half of the pairs use RESP3. Only one
+ * pair has commands in flight at a time, so both servers see the same order.
  *
  * <p>Owned by: the test's thread.
  */
@@ -42,7 +42,7 @@ final class TwinClients implements AutoCloseable {
 
   private record Step(List<Object> command, byte[] bytes, Comparison comparison) {}
 
-  /** One connection to each server. */
+  /** A pair of connections: one to Millrace and one to Redis. */
   private static final class Pair implements AutoCloseable {
     final Socket our;
     final Socket their;
@@ -115,7 +115,7 @@ final class TwinClients implements AutoCloseable {
     }
   }
 
-  /** Ends open transactions; fails when there were differences. */
+  /** Ends any open transactions, then fails if any replies differed during the run. */
   void finish() throws IOException {
     for (Pair pair : pairs) {
       if (pair.inMulti) {

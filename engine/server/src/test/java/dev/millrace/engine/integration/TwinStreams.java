@@ -27,7 +27,9 @@ final class TwinStreams implements AutoCloseable {
     real = RawReplica.psync(talk.real().port());
   }
 
-  /** Writes the end marker to both streams. */
+  /**
+   * Sets a marker key on both servers, to mark the end of the test in their replication streams.
+   */
   void end() {
     talk.say(0, "SET", "marker", MARKER);
   }

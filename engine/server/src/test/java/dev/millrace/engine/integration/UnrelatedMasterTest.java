@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A full sync from a master with another history discards no dataset without a file. */
+/**
+ * Checks that a replica saves its dataset to a backup file before a full sync from an unrelated
+ * master replaces it. A master is unrelated if it shares no replication history with the replica.
+ */
 @Timeout(180)
 @Tag("server")
 class UnrelatedMasterTest {
@@ -35,7 +38,10 @@ class UnrelatedMasterTest {
             reason -> reason.contains(text));
   }
 
-  /** Makes the master look like another process with other data. */
+  /**
+   * Makes the master look like a different server, by changing its replication ID and replacing its
+   * data.
+   */
   private static void becomeUnrelated(Peer master, String key) {
     master.client().text("MULTI");
     master.client().text("DEBUG", "CHANGE-REPL-ID");

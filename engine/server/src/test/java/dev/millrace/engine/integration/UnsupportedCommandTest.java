@@ -168,7 +168,8 @@ class UnsupportedCommandTest {
 
   @Test
   void l5_aPartiallyAppliedTransactionShouldDisableReadsUntilAFullSync() {
-    // XCLAIM reads its options only when the group exists.
+    // XCLAIM parses its options only when the group exists. The unknown option NEW is therefore
+    // found only in the middle of the transaction.
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
         InProcessServer replica = InProcessServer.start()) {
       replicateUntilStuck(replica, master);

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Soak test for leaks. Each simulated day has one write per second, large values overwritten with
- * different lengths, a stock replica that is offline all day and then resyncs, and an AOF rewrite.
- * Process resources and disk usage must not grow.
+ * A soak test for leaks: process resources and disk usage must not grow. Each simulated day makes
+ * one write per second, overwrites large values with different lengths, and rewrites the AOF. A
+ * stock replica is offline all day and then resyncs.
  *
  * <p>Run a full year with {@code -Dmillrace.days=365}.
  */
@@ -71,7 +71,10 @@ class YearOfUseTest {
     assertFlat("disk", days, Footprint::diskBytes, 24 * MEGABYTE);
   }
 
-  /** Compares the peak of the last third of the days with that of the middle third. */
+  /**
+   * Asserts that a metric does not grow. Its peak in the last third of the run may exceed its peak
+   * in the middle third by at most {@code spare}.
+   */
   private static void assertFlat(
       String what, List<Footprint> days, ToLongFunction<Footprint> figure, long spare) {
     int third = days.size() / 3;
@@ -84,7 +87,7 @@ class YearOfUseTest {
     int valueBytes = 20;
     Traffic.set(port, "second", 1000, valueBytes, (long) SECONDS * valueBytes);
     for (int i = 0; i < LARGE_VALUES; i++) {
-      // The same set of lengths is written every day, rotated across the keys.
+      // Use the same value lengths every day, but assign them to different keys.
       int bytes = LARGE_BYTES_MIN + (i + day * 37) % LARGE_VALUES * LARGE_BYTES_STEP;
       Traffic.set(port, "large:" + i, 1, bytes, bytes);
     }
@@ -120,7 +123,10 @@ class YearOfUseTest {
     }
   }
 
-  /** Returns allocated disk space rather than file size, because the ledger's files are sparse. */
+  /**
+   * Returns allocated disk space rather than file size, because the AOF's metadata files (the
+   * ledger) are sparse.
+   */
   private static long bytesIn(Path directory) {
     String said =
         Program.run(directory, "du", "-s", "--block-size=1", ".").outputOfSuccess().strip();

@@ -10,16 +10,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** The {@code zstd} program, which stands in for a peer that compresses. */
+/**
+ * Runs the {@code zstd} command-line tool, to compress and decompress data as another server would.
+ */
 final class Zstd {
   private Zstd() {}
 
-  /** One frame with a checksum. */
+  /** Compresses the data into one zstd frame with a checksum. */
   static byte[] frame(Path directory, byte[] plain) throws IOException {
     return run(directory, plain, "-3");
   }
 
-  /** An envelope and one frame, as in a file of Valkey 9.2. */
+  /**
+   * Compresses the data in Valkey 9.2's file format: the {@link Envelope} header, followed by one
+   * zstd frame.
+   */
   static byte[] wrap(Path directory, Envelope envelope, byte[] plain) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     bytes.writeBytes(envelope.bytes());
@@ -27,7 +32,10 @@ final class Zstd {
     return bytes.toByteArray();
   }
 
-  /** Checks the envelope, and decodes the frames after it. */
+  /**
+   * Checks that the data starts with the {@link Envelope} header, and decompresses the remaining
+   * bytes.
+   */
   static byte[] unwrap(Path directory, Envelope envelope, byte[] bytes) throws IOException {
     assertThat(bytes).startsWith(envelope.bytes());
     return run(directory, Arrays.copyOfRange(bytes, envelope.bytes().length, bytes.length), "-d");

@@ -8,7 +8,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BufferBudgetTest {
   @ParameterizedTest
   @CsvSource({
-    // machine, maxmemory, hold, close; in MB
+    // In MB: machine memory, maxmemory, expected limit for pausing clients, expected limit for
+    // closing clients
     "16384, 0, 512, 8192",
     "16384, 100, 64, 1024",
     "16384, 4096, 256, 4096",

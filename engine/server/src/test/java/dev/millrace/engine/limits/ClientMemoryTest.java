@@ -203,8 +203,8 @@ class ClientMemoryTest {
         }
       }
 
-      // One read holds 100 KB of requests. The margin allows for the old hash table, which may have
-      // been freed since the rejection.
+      // One socket read holds 100 KB of requests, which must not count towards maxmemory. The 40 KB
+      // margin allows for a rehash that may have freed its old table since the OOM error.
       assertThat(usedMemory(client)).isGreaterThan(limit - 40 * 1024);
     }
   }

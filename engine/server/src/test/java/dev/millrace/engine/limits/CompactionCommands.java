@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
  * of hash table order, so two servers must give the same replies.
  */
 final class CompactionCommands {
-  /** More members than a snapshot writes at once. */
+  /** A collection size that is too large for a snapshot to write in one step. */
   private static final int SLICED_MEMBERS = 8_400;
 
   private static final int MEMBERS = 600;
@@ -22,7 +22,10 @@ final class CompactionCommands {
     this.random = random;
   }
 
-  /** A hash, a set and a sorted set that a snapshot writes in slices. */
+  /**
+   * Returns commands that create a hash, a set and a sorted set. Each is too large for a snapshot
+   * to write in one step.
+   */
   List<List<Object>> slicedValues() {
     return List.of(
         members("HSET", "h0", SLICED_MEMBERS, 0, "%s", "v"),
@@ -50,7 +53,10 @@ final class CompactionCommands {
     return "m" + random.nextInt(MEMBERS);
   }
 
-  /** Mostly short; sometimes too long for a listpack node, or for a slab. */
+  /**
+   * Returns a random value. Most values are short, but some are too long for a listpack node or for
+   * a slab.
+   */
   private String value() {
     int most = random.nextInt(60) == 0 ? 40_000 : random.nextBoolean() ? 200 : 10;
     return random.nextInt(10) + "x".repeat(random.nextInt(most));
@@ -156,7 +162,10 @@ final class CompactionCommands {
     };
   }
 
-  /** Generic key commands, which may replace a partially compacted value with another type. */
+  /**
+   * Returns a random command that acts on a whole key, such as RENAME. It may replace a partially
+   * compacted value with a value of another type.
+   */
   private List<Object> wholeKey() {
     char kind = KINDS.charAt(random.nextInt(KINDS.length()));
     String key = key(kind);

@@ -36,9 +36,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Interleaves random commands, snapshots and a compaction that moves every block. A second keyspace
- * that never compacts is the oracle. Checked memory mode detects stale addresses and leaks. Odd
- * seeds store keys by hash slot, as a cluster node does.
+ * Interleaves random commands and snapshots with a memory compaction that moves every block. The
+ * results must match a second keyspace that never compacts. The checks enabled by {@link
+ * Memory#CHECKED} detect stale addresses and leaks. With an odd seed, keys are stored by hash slot,
+ * as on a cluster node.
  */
 class CompactionModelTest {
   private static final int SNAPSHOTS = 3;
@@ -112,7 +113,8 @@ class CompactionModelTest {
 
     private void step() {
       both(commands.next());
-      // Short runs leave a value partially compacted across commands; long runs finish passes.
+      // Usually run only a few compaction steps, so that commands meet partially compacted values.
+      // Sometimes run many, so that compaction passes finish.
       for (int i = random.nextInt(random.nextInt(8) == 0 ? 800 : 4); i > 0; i--) {
         passes += compaction.step(1) ? 0 : 1;
       }
@@ -130,7 +132,7 @@ class CompactionModelTest {
         return;
       }
       if (command.getFirst().equals("SWAPDB")) {
-        // The runner does not have this command.
+        // CommandRunner does not support SWAPDB, so swap the databases directly.
         compacted.keyspace().swap(0, 1);
         twin.keyspace().swap(0, 1);
         return;
@@ -147,7 +149,10 @@ class CompactionModelTest {
           .isEqualTo(new Snapshot(twin.keyspace(), "twin").finish());
     }
 
-    /** Exercises the key and field expiry tables, which only active expiry scans. */
+    /**
+     * Advances the clock and runs active expiry. This exercises the expiry tables for keys and hash
+     * fields, which nothing else scans.
+     */
     private static void expireAll(CommandRunner runner) {
       runner.advanceMillis(TimeUnit.HOURS.toMillis(1));
       runner.keyspace().expiryMode(ExpiryMode.DELETE);
@@ -156,7 +161,10 @@ class CompactionModelTest {
       }
     }
 
-    /** The eviction pool keeps addresses of entries from one eviction to the next. */
+    /**
+     * Evicts all keys, compacting between evictions. This tests the eviction pool, which keeps
+     * addresses of entries that compaction may move.
+     */
     private void evictAll() {
       Keyspace keyspace = compacted.keyspace();
       keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
@@ -210,7 +218,7 @@ class CompactionModelTest {
       walk = keyspace.startWalk(entries);
     }
 
-    /** One short step; returns whether more remains. */
+    /** Writes a small part of the snapshot. Returns whether more remains. */
     boolean advance() {
       if (entries.isWritingValues()) {
         entries.advance(() -> ticks++, 2);

@@ -14,13 +14,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** After most of the data is deleted, a compaction leaves only the slabs that the rest needs. */
+/** Checks that compaction releases unneeded slabs after most of the data is deleted. */
 class MemoryFollowsDataTest {
   private static final int COUNT = 4_000;
   private static final long SLAB_BYTES = 256 << 10;
   private static final String FILLER = "x".repeat(500);
 
-  /** Command templates: {@code #} is a number and {@code $} is that number plus long padding. */
+  /**
+   * The kinds of data, each with command templates that add and delete one item. In a template,
+   * {@code #} stands for a number, and {@code $} for that number followed by long padding.
+   */
   enum Kind {
     KEYS("SET k# $ EX 1000", "DEL k#"),
     KEYS_BY_SLOT("SET k# $", "DEL k#"),

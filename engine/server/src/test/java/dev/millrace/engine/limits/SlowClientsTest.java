@@ -43,7 +43,8 @@ class SlowClientsTest {
   private static final long REPLY_BYTES = (long) VALUE_BYTES + "$30000\r\n\r\n".length();
 
   /**
-   * Enough to exceed the limit on unread replies and then fill the socket buffers with requests.
+   * The number of GETs in a pipeline. Their replies exceed the limit on unread output, and the
+   * remaining requests then fill the socket buffers.
    */
   private static final int GETS = 5_000;
 
@@ -181,7 +182,8 @@ class SlowClientsTest {
       assertThat(server.client().text("SET", "x", "1")).isEqualTo("OK");
       assertThat(sumOverClients(server, "omem")).as("not 64 MB each").isLessThan(100 << 20);
       assertThat(server.infoNumber("memory", "mem_not_counted_for_evict")).isGreaterThan(64 << 20);
-      // The last reader got none of the buffer budget but still makes progress.
+      // The other readers have used up the shared reply buffer limit, but the last reader must
+      // still make progress.
       skipReplies(readers.getLast(), GETS);
       assertThat(server.infoNumber("stats", "evicted_keys")).isZero();
     }
@@ -189,7 +191,8 @@ class SlowClientsTest {
 
   @Test
   void l7_clientsShouldBeClosedWhenTogetherTheyExceedTheBudget() {
-    // This maxmemory leaves no spare RAM, so the budget is at its minimum of 256 MB.
+    // This maxmemory leaves no spare RAM, so the total limit on client buffers is at its minimum of
+    // 256 MB.
     try (InProcessServer server = start("--maxmemory", "1000000gb")) {
       server.client().call("SETRANGE", "large", Integer.toString(100 << 20), "x");
       List<RespClient> readers = new ArrayList<>();

@@ -7,8 +7,8 @@ public final class DetachedConnection {
 
   private DetachedConnection() {}
 
-  /** A connection on which any attempt to reach the event loop fails. */
-  @SuppressWarnings("NullAway") // The null mailbox and intake would belong to the event loop.
+  /** Creates a connection without an event loop. Any call that needs the event loop fails. */
+  @SuppressWarnings("NullAway") // The null arguments normally come from the event loop.
   public static Connection create() {
     return new Connection(
         0, new AcceptedSocket.Native(-1, null, null), "detached", null, null, false);

@@ -21,10 +21,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A minimal server with a bounded ring and one executor thread, like the real one. Supports PING,
- * ECHO, AUTH, BIG n, QUIT and NAP (waits for {@link #nap}). HOLD, STALL and PARK suspend the batch
- * until {@link #unpark}; they simulate waiting for the server, a slow reader and an event,
- * respectively. Other commands get Redis's unknown command error.
+ * A minimal server for network tests. Like the real server, it has a bounded request queue and one
+ * executor thread. It supports PING, ECHO, AUTH, QUIT, BIG n (replies with n bytes) and NAP (waits
+ * for the {@link #nap} latch).
+ *
+ * <p>Three more commands suspend the client's batch until {@link #unpark}. HOLD simulates waiting
+ * for the server, STALL waiting for a slow reader, and PARK waiting for an event. Other commands
+ * get Redis's unknown command error.
  */
 final class FakeExecutor implements RequestSink, AutoCloseable {
   private record Hello(Connection connection) {}
@@ -93,7 +96,7 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
 
   @Override
   public void offered() {
-    // The ring wakes the thread by itself.
+    // Nothing to do: the blocking queue wakes the executor thread.
   }
 
   @Override
@@ -103,7 +106,7 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
 
   @Override
   public void expectMore(long untilNanos) {
-    // The thread blocks on the ring and never busy-polls.
+    // Nothing to do: the executor thread blocks on its queue and never busy-polls.
   }
 
   @Override

@@ -18,12 +18,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A server process whose file descriptors run out. */
+/** Tests a server process that runs out of file descriptors. */
 @Timeout(60)
 @Tag("long")
 class FileDescriptorsTest {
   private static final String PING = "PING\r\n";
-  // About 200 are needed for the jars on the test class path, which are opened lazily.
+  // The server's file descriptor limit. The jars on the test class path need about 200, and are
+  // opened lazily.
   private static final int DESCRIPTORS = 360;
   private static final int WINDOWS = 8;
   private static final long WINDOW_MILLIS = 1500;
@@ -60,7 +61,8 @@ class FileDescriptorsTest {
       for (int i = 0; i < DESCRIPTORS + 20; i++) {
         clients.add(new RawClient(port));
       }
-      // Take the minimum: a spinning loop uses a full core in every window, the JIT only briefly.
+      // Take the lowest CPU usage of several intervals. A busy loop uses a full core in every
+      // interval, but the JIT compiler does so only briefly.
       Duration least = Duration.ofDays(1);
       for (int window = 0; window < WINDOWS && least.toMillis() >= WINDOW_MILLIS / 2; window++) {
         Duration taken = cpuWhileServing(process, first);

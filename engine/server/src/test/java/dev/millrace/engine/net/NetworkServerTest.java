@@ -37,8 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests each transport over real sockets. Closing the executor checks for leaked buffers and
- * connections.
+ * Tests each transport over real sockets. Each test also checks for leaked buffers and connections
+ * when it closes its {@link FakeExecutor}.
  */
 @Timeout(60)
 class NetworkServerTest {
@@ -312,7 +312,7 @@ class NetworkServerTest {
           .isEqualTo(new String(content, StandardCharsets.ISO_8859_1));
       int all = slices;
       await().until(() -> released.get() == all && connection.bytesOutstanding() == 0);
-      // Slices dropped after a disconnect are released too.
+      // A buffer that is written after a disconnect is dropped, but must still be released.
       client.socket.close();
       awaitDisconnects(server, 1);
       connection.write(view.duplicate().limit(100).position(0), released::incrementAndGet);
@@ -330,7 +330,8 @@ class NetworkServerTest {
         FileChannel file = FileChannel.open(path)) {
       client.send("BIG 500000\r\n");
       Connection connection = onlyConnection(server);
-      // Wait for the reply to be sent, because takeSocket() drains only earlier output.
+      // Wait for the reply to be sent, because takeSocket() waits only for output that is already
+      // queued.
       await().until(() -> server.server.traffic().bytesWritten() >= 500_000);
       Thread reader = new Thread(() -> readQuietly(client, 500_000));
       reader.start();
@@ -350,7 +351,7 @@ class NetworkServerTest {
       }
       reader.join();
       assertThat(client.send(PING).read(7)).isEqualTo("+PONG\r\n");
-      // A file that is too short fails immediately, and nothing is sent.
+      // Sending past the end of the file fails immediately, and sends nothing.
       try (TakenSocket taken = connection.takeSocket().get(10, TimeUnit.SECONDS)) {
         assertThat(catchThrowable(() -> taken.writeFile(file, 999_990, 100).join()))
             .isInstanceOf(EOFException.class);
@@ -421,7 +422,10 @@ class NetworkServerTest {
     }
   }
 
-  /** Returns the local IPv4 addresses. A local connection to an address also originates from it. */
+  /**
+   * Returns this machine's IPv4 addresses. A local connection to such an address uses the same
+   * address as its source.
+   */
   private static List<InetAddress> addresses() throws IOException {
     return NetworkInterface.networkInterfaces()
         .flatMap(NetworkInterface::inetAddresses)

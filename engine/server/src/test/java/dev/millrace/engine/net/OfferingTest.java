@@ -6,7 +6,10 @@ import dev.millrace.backlog.SystemEnvironment;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Tests on which core an event loop wakes the executor. Uses a fake clock. */
+/**
+ * Tests whether an event loop wakes the executor on the loop's own CPU core or on another core.
+ * Uses a fake clock.
+ */
 class OfferingTest {
   private static final long MICROS = 1000;
   private static final long QUICK_LOAN = 10 * MICROS;
@@ -66,7 +69,10 @@ class OfferingTest {
     }
   }
 
-  /** Serves single requests 100 µs apart, with the given per-client request interval. */
+  /**
+   * Simulates unpipelined requests that arrive 100 µs apart. The second argument is the time
+   * between two requests of the same client.
+   */
   private void serve(int requests, long nanosBetweenAClients) {
     for (int i = 0; i < requests; i++) {
       now += 100 * MICROS;

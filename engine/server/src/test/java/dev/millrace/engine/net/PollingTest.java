@@ -14,7 +14,10 @@ class PollingTest {
   private long now = Long.MAX_VALUE - 1_000_000 * MICROS;
   private final Polling polling = new Polling(now);
 
-  /** Advances the clock, in 5 µs steps while the loop is polling. */
+  /**
+   * Advances the fake clock. While the event loop is busy-polling, the clock moves in steps of 5
+   * µs.
+   */
   private void advanceClock(long micros) {
     long end = now + micros * MICROS;
     while (now - end < 0 && polling.goesOn(now)) {
@@ -24,7 +27,8 @@ class PollingTest {
   }
 
   /**
-   * Simulates a request, its reply and the client's think time. Returns whether the loop polled.
+   * Simulates a request, its reply and the client's think time. Returns whether the event loop
+   * busy-polled.
    */
   private boolean request(long replyMicrosIfPolled, long thinkMicros) {
     boolean polled = polling.begin(now, now + LIMIT);

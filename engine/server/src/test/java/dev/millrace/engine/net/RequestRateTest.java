@@ -14,8 +14,8 @@ class RequestRateTest {
   private long now;
 
   /**
-   * Simulates clients that each send one request per period; each poll finds {@code foundAtOnce}
-   * requests. Returns whether the loop should busy-poll.
+   * Simulates clients that each send one request per period. Each event loop iteration receives
+   * {@code foundAtOnce} requests. Returns whether the event loop should busy-poll.
    */
   private boolean arePolledFor(int clients, long periodMicros, int foundAtOnce) {
     long period = TimeUnit.MICROSECONDS.toNanos(periodMicros);

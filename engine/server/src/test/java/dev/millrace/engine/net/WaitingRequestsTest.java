@@ -19,7 +19,9 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests requests pipelined after a waiting command, on each transport. */
+/**
+ * Tests requests that are pipelined behind a blocked or suspended command. Runs on each transport.
+ */
 @Timeout(60)
 @ParameterizedClass
 @EnumSource(names = {"IO_URING", "EPOLL", "NIO"})
@@ -34,7 +36,10 @@ class WaitingRequestsTest {
   private Connection connection;
 
   private record Pipeline(String requests, String replies) {
-    /** Commands of all sizes, some larger than a chunk, and runs of empty lines. */
+    /**
+     * Generates a pipeline of ECHO commands and a long run of empty lines. Some commands are larger
+     * than {@link ReadAhead#CHUNK_BYTES}.
+     */
     static Pipeline of(int bytes) {
       SplittableRandom random = new SplittableRandom(51);
       StringBuilder requests = new StringBuilder();

@@ -97,7 +97,10 @@ class ServerPartTest {
         .withMessage("cluster-enabled is yes, but this build does not include cluster support");
   }
 
-  /** Records the executor's state when the plugin is stopped and when it is closed. */
+  /**
+   * A plugin that records the state of the executor thread during its own {@code stop()} and {@code
+   * close()}.
+   */
   private static final class Ending implements ServerPart {
     final List<String> seen = new ArrayList<>();
     private Executor executor = Runnable::run;

@@ -17,7 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The AOF of a whole server, through errors that pass and through promotions. */
+/**
+ * Tests how the AOF of a simulated server handles temporary disk errors, promotions and shutdowns.
+ */
 class AofLifeCycleTest {
 
   private static final String SMALL_SEGMENTS = "aof-segment-size 4kb";

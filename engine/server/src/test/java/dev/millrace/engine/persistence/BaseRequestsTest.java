@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When an AOF or a base begins, and where. */
+/** Tests when and where the server creates a new AOF or a new base snapshot. */
 @Timeout(30)
 class BaseRequestsTest {
 
@@ -46,7 +46,7 @@ class BaseRequestsTest {
     on.close();
   }
 
-  /** Does what the executor does, until no change and no snapshot is under way. */
+  /** Acts as the executor until the AOF has finished changing state and no snapshot is running. */
   private void settle() {
     await()
         .pollInSameThread()
@@ -65,7 +65,10 @@ class BaseRequestsTest {
     return directory.resolve("appendonlydir-replicas");
   }
 
-  /** A directory in the place of the next segment is an error that no retry corrects. */
+  /**
+   * Makes AOF writing fail permanently, by creating a directory with the name of the next segment
+   * file.
+   */
   private void failJournal(Path aof) throws IOException {
     on.say("before");
     on.awaitWritten();

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Tests the automatic AOF rewrite triggers: growth, as in Redis, and free disk space. */
+/**
+ * Tests the two triggers of an automatic AOF rewrite: AOF growth (as in Redis) and low disk space.
+ */
 class BaseRuleTest {
   private static final long MEGA = 1 << 20;
   private static final long LARGE_VOLUME = 500_000 * MEGA;

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 class DurableFlushTest {
   private static final String KEY = "flushed-key";
 
-  /** Long enough for a snapshot with keys to outlast the test. */
+  /**
+   * The snapshot delay per key. It is so long that a non-empty snapshot cannot finish during the
+   * test.
+   */
   private static final int DELAY_MICROS = 600_000_000;
 
   @TempDir Path directory;

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests recovery from a crash after each AOF switch step documented in {@link LogKeeper}. */
+/**
+ * Simulates a crash after each step of replacing the AOF, and checks what is recovered. {@link
+ * LogKeeper} documents the steps.
+ */
 @Timeout(60)
 class LogChangeCrashTest {
   private static final String THE_RDB_FILE = "the RDB file";

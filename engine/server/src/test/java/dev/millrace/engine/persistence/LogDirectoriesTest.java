@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests servers that share a {@code dir}. Only one may own an AOF; the rest works as in Redis. */
+/**
+ * Tests servers that share a {@code dir}. Only one server may own the AOF there. Sharing the
+ * directory otherwise works as in Redis.
+ */
 @Timeout(60)
 @Tag("server")
 class LogDirectoriesTest {

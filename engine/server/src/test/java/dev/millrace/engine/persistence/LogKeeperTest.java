@@ -98,7 +98,8 @@ class LogKeeperTest {
     change.failed("no such directory");
     assertThat(on.keeper.purpose()).isEqualTo(Purpose.NONE);
     assertThat(on.keeper.isKept()).isTrue();
-    // Verifies that the hold was released: restartAt() would fail otherwise.
+    // Check that the failed switch released its reference to the backlog. Otherwise restartAt()
+    // would throw.
     on.backlog.restartAt(1000);
   }
 

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cache serves clients and replicas even if its directory is, or becomes, unwritable. */
+/**
+ * Checks that a server without persistence still serves clients and replicas when its directory is
+ * unwritable.
+ */
 @Timeout(60)
 @Tag("server")
 class ReplicasWithoutADiskTest {
@@ -56,7 +59,7 @@ class ReplicasWithoutADiskTest {
       await()
           .ignoreExceptions()
           .untilAsserted(() -> OldLogs.delete(directory.resolve("appendonlydir-replicas")));
-      // Retried, because the first replica to sync runs into the failure.
+      // Retry, because the first sync after the deletion may fail on the missing files.
       await().ignoreExceptions().untilAsserted(() -> expectServed(server, "two"));
       expectServed(server, "three");
     }

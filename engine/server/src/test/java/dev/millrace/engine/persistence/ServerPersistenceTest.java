@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the scheduling of RDB saves and AOF bases. The test acts as the executor, so a snapshot
- * stays in progress until the test processes its completion.
+ * Tests the scheduling of RDB saves and AOF rewrites. The test acts as the executor, so a snapshot
+ * stays in progress until the test completes it.
  */
 @Timeout(30)
 class ServerPersistenceTest {
@@ -131,7 +131,10 @@ class ServerPersistenceTest {
         mayWait, saved -> results.add(name + (saved ? " saved" : " not saved")));
   }
 
-  /** Completes the running snapshot. The next snapshot can start in the next round. */
+  /**
+   * Completes the running snapshot. Another snapshot can start at the next call of {@link
+   * #nextRound}.
+   */
   private void finish() {
     await()
         .pollInSameThread()

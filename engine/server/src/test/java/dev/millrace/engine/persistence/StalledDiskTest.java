@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests client-visible behaviour while the journal cannot write at all. */
+/** Tests what clients see while the server cannot write to its AOF at all. */
 @Tag("server")
 @Timeout(120)
 class StalledDiskTest {
@@ -52,8 +52,8 @@ class StalledDiskTest {
   }
 
   /**
-   * Stalls the journal until the returned base is closed, by reserving more space than the volume
-   * has.
+   * Simulates a stalled disk by starting a base snapshot that reserves more space than the volume
+   * has. AOF writes stall until the returned draft is closed.
    */
   private BaseDraft stall() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();

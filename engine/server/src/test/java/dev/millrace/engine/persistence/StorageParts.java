@@ -8,7 +8,10 @@ import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.pipeline.RequestRing;
 import java.util.function.LongSupplier;
 
-/** The snapshots and the queue of requests over a stream on disk: the test is the executor. */
+/**
+ * A fixture that adds {@link Snapshots} and {@link BaseRequests} to a {@link StreamOnDisk}. The
+ * test thread acts as the executor.
+ */
 final class StorageParts {
 
   final RequestRing ring = new RequestRing(Environment.SYSTEM, 16);

@@ -34,8 +34,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fixture with a replication stream, a journal and a {@code LogKeeper}, but no server. The test
- * acts as the executor.
+ * A fixture with a replication stream, the thread that writes it to the AOF, and a {@link
+ * LogKeeper}. No server runs: the test thread acts as the executor.
  */
 public final class StreamOnDisk implements AutoCloseable {
   public static final ReplicationHistory HISTORY =
@@ -95,7 +95,7 @@ public final class StreamOnDisk implements AutoCloseable {
     change.done();
   }
 
-  /** Opens the next AOF. */
+  /** A callback that opens the replacement AOF. */
   interface Next {
     SegmentedLog open() throws IOException;
   }
@@ -106,7 +106,7 @@ public final class StreamOnDisk implements AutoCloseable {
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
         .until(() -> {
-          // Retries events that could not be published because the ring was full.
+          // Publish again, in case the ring buffer was full at the previous attempt.
           stream.publish();
           return disk.require().writtenOffset() == stream.offset();
         });
@@ -138,7 +138,7 @@ public final class StreamOnDisk implements AutoCloseable {
         keeper.options(), new UnitScanner(), System::currentTimeMillis, offset, HISTORY);
   }
 
-  /** Writes dummy content to a base. */
+  /** Writes dummy content to a base snapshot. */
   static BaseDraft write(BaseDraft draft, String content) throws IOException {
     draft.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.US_ASCII)));
     return draft;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which replies and stream offsets are released as a node changes from follower to leader and
- * back.
+ * Tests which replies and how much of the replication stream a node may send, as a follower and as
+ * a leader.
  */
 class CommitOffsetTest {
   private static final class Node implements CommitOffset.Source {

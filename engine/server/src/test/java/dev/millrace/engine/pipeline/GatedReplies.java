@@ -35,15 +35,18 @@ public final class GatedReplies {
   private final ReplyGate gate = new ReplyGate(() -> 0, () -> 0, commit);
   private final ArrayDeque<Reply> held = new ArrayDeque<>();
 
-  /** Creates a gate that holds each reply until the node has committed the data it exposes. */
+  /**
+   * Creates a gate that holds each reply until the writes that the reply depends on are committed.
+   */
   public GatedReplies(CommitOffset.Source node) {
     commit.synchronizeBy(node);
   }
 
   /**
-   * Sends a reply that exposes the dataset at {@code offset}.
+   * Sends a reply that depends on all writes up to {@code offset}.
    *
-   * @param sent called with true when the reply is released, or false when an error replaces it
+   * @param sent called with true when the reply is released, or with false when an error replaces
+   *     the reply
    */
   public void reply(long offset, Consumer<Boolean> sent) {
     Client client = new Client(0, DetachedConnection.create(), new ReplyWriter(POOL, DISCARD), 0);
@@ -57,10 +60,10 @@ public final class GatedReplies {
   }
 
   /**
-   * Simulates the end of an executor round.
+   * Releases the replies that are ready, as the executor does after each loop iteration.
    *
-   * @param end the end offset of the stream, which a leader may have announced to a follower as
-   *     committed
+   * @param end the end offset of the replication stream; a follower treats it as the commit offset
+   *     announced by its leader
    */
   public void release(long end) {
     commit.announce(end);
@@ -68,7 +71,7 @@ public final class GatedReplies {
     report();
   }
 
-  /** See {@link ReplyGate#giveUp}. */
+  /** Replaces every held reply with an UNCOMMITTED error. See {@link ReplyGate#giveUp}. */
   public void giveUp() {
     gate.giveUp("UNCOMMITTED");
     report();

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the inputs of the look-ahead. The command tests already show that it has no side effects,
- * because {@link CommandRunner} runs it before every command.
+ * Tests the inputs of the look-ahead, which prefetches the data that upcoming commands will access.
+ * The command tests already show that prefetching has no side effects, because {@link
+ * CommandRunner} prefetches before every command.
  */
 class LookAheadTest {
   private final CommandRunner runner = new CommandRunner(1);
@@ -61,7 +62,7 @@ class LookAheadTest {
         continue;
       }
       Argument last = arguments.getLast();
-      // ZADD's options precede the member; the look-ahead assumes that there are none.
+      // In ZADD, options may come before the member. Prefetching assumes that no options are given.
       Argument named =
           command.name().equals("zadd")
               ? last.parts().get(1)

@@ -6,8 +6,9 @@ import org.junit.jupiter.api.Test;
 
 class StatisticsTest {
   /**
-   * Matches Redis. Scripts can return arbitrary error text, and every counted code stays on the
-   * heap.
+   * As in Redis, the error code is the first word of the message. If that word is too long or is
+   * the whole message, the code is ERR. The limit matters because scripts can return any error
+   * text, and every counted code stays on the heap.
    */
   @Test
   void shouldUseTheFirstWordAsErrorCodeUnlessTooLongOrTheOnlyWord() {

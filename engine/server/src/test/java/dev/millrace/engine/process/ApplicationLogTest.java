@@ -27,7 +27,7 @@ import org.slf4j.helpers.NOPMDCAdapter;
 import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/** An embedded server logs through the host application's logging setup and does not change it. */
+/** Checks that an embedded server uses the host application's logging configuration unchanged. */
 @Timeout(120)
 class ApplicationLogTest {
   @TempDir Path directory;
@@ -96,7 +96,7 @@ class ApplicationLogTest {
     return lines;
   }
 
-  /** Logs one line and then starts the server. */
+  /** A host application that logs one line and then starts the server. */
   static final class Application {
     private Application() {}
 

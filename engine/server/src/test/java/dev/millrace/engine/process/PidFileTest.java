@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A PID file that names another running process. */
+/** Tests writing the PID file when the existing file names another running process. */
 class PidFileTest {
   private static final String OURS = Long.toString(ProcessHandle.current().pid());
 

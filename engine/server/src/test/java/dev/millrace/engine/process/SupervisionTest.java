@@ -22,7 +22,10 @@ class SupervisionTest {
 
   @TempDir Path directory;
 
-  /** Receives on a Unix datagram socket through system calls, because Java has no API for it. */
+  /**
+   * Plays the role of systemd, receiving on a Unix datagram socket. Uses system calls, because Java
+   * has no API for such sockets.
+   */
   private static final class Listener implements AutoCloseable {
     private static final SystemCall SOCKET = SystemCall.returningInt("socket");
     private static final SystemCall BIND = SystemCall.returningInt("bind");

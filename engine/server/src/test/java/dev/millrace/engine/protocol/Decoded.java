@@ -15,8 +15,8 @@ record Decoded(List<List<String>> commands, List<@Nullable String> wires, @Nulla
   }
 
   /**
-   * Decodes the stream split at the given positions, moving the remainder to a new buffer at each
-   * split.
+   * Decodes the input in pieces, split at the given positions. After each piece, the undecoded
+   * bytes move to a new buffer.
    */
   static Decoded of(byte[] stream, int maxCommands, RequestDecoder decoder, int... cuts) {
     List<List<String>> commands = new ArrayList<>();

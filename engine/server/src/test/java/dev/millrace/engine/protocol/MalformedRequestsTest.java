@@ -12,9 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Fuzzes the decoder with corrupt requests in bounds-checked memory. Any input, however it is
- * split, must be decoded or rejected using memory proportional to its size. Use {@code
- * -Dmillrace.fuzz=10000000} for a long run and {@code -Dmillrace.fuzz.seed=N} for other mutations.
+ * Fuzzes the decoder with corrupt requests, split at random positions. Memory accesses are
+ * bounds-checked. The decoder must decode or reject every input, and its memory use must be
+ * proportional to the input size.
+ *
+ * <p>Use {@code -Dmillrace.fuzz=10000000} for a long run and {@code -Dmillrace.fuzz.seed=N} for
+ * other mutations.
  */
 class MalformedRequestsTest {
   private static final long CYCLES = Long.getLong("millrace.fuzz", 30_000);

@@ -55,7 +55,7 @@ class RecentCommandsTest {
 
   private static @Nullable KnownCommand find(CommandLookup lookup, String name) {
     byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
-    // Sized exactly to the name, so that bounds checking detects an over-read.
+    // Allocate exactly the name's length, so that bounds checking detects a read past its end.
     try (Region region = new Region(Math.max(1, bytes.length))) {
       Memory.put(region.address(), bytes, 0, bytes.length);
       return lookup.find(region.address(), bytes.length);

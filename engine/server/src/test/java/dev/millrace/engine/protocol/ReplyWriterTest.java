@@ -273,7 +273,8 @@ class ReplyWriterTest {
   }
 
   /**
-   * Runs {@code use} on a lent value and asserts that the loan is released and the value unchanged.
+   * Calls {@code use} with a {@link Loan}, a zero-copy reference to a stored value. Then asserts
+   * that the loan was released and that the value is unchanged.
    */
   private static void withLentValue(Consumer<Loan> use) {
     try (SlabAllocator memory = new SlabAllocator()) {

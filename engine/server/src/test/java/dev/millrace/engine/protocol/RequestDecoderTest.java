@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that decoding does not depend on where the input is split, for a fixed corpus and for
- * corrupted streams.
+ * Checks that the decoded commands do not depend on how the input is split into reads. Covers fixed
+ * examples and randomly corrupted input.
  */
 class RequestDecoderTest {
   private static final KnownCommand KEYED = () -> 1;

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares MONITOR output, and the commands allowed to a monitoring client, with redis-server. */
+/**
+ * Checks that MONITOR behaves as in redis-server: its output, and the commands that a monitoring
+ * client may run.
+ */
 @Timeout(60)
 @Tag("server")
 class MonitorBesideRedisTest {

@@ -21,14 +21,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * L6: publishing allocates nothing, regardless of the subscribers. Measured in a separate JVM,
- * because tests enable checked memory, which records a stack trace for each allocation.
+ * Checks that publishing allocates no heap memory, even with many subscribers (law L6). The
+ * measurement runs in a separate JVM. The test JVM has off-heap memory checks enabled, and those
+ * record a stack trace for each allocation.
  */
 class PublishCostTest {
   private static final int LISTENERS = 200;
   private static final int MESSAGES = 2_000;
 
-  /** Total allocation below this threshold is noise and not caused by the messages. */
+  /** The tolerated total allocation, which covers JVM noise unrelated to publishing. */
   private static final long NOISE_BYTES = 16 * 1024;
 
   @Test
@@ -50,7 +51,7 @@ class PublishCostTest {
     assertThat(Long.parseLong(measured.split(" ")[1])).as(measured).isLessThan(NOISE_BYTES);
   }
 
-  /** Prints how many bytes the messages allocated. */
+  /** Publishes the messages, and prints how many heap bytes were allocated meanwhile. */
   public static void main(String[] arguments) {
     ReplyPool pool = new ReplyPool();
     Clients clients = new Clients();

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the output buffer of a subscriber that does not read is bounded, and that other
- * clients are unaffected.
+ * Tests subscribers that stop reading. Their output buffers must stay bounded, and other clients
+ * must be unaffected.
  */
 @Timeout(60)
 @SuppressWarnings("NullAway") // a null reply fails the test anyway

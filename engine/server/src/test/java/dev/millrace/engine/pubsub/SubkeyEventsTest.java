@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Keyspace notifications that name hash fields. The expected messages are those of Redis 8.8.0. */
+/**
+ * Tests keyspace notifications that include hash field names. The expected messages are those of
+ * Redis 8.8.0.
+ */
 @Timeout(60)
 @Tag("server")
 class SubkeyEventsTest {

@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares the channel table with a HashMap while it grows and shrinks. Checked memory detects
- * leaks.
+ * Compares {@link TopicTable} with a HashMap while channels are added and removed. The off-heap
+ * memory checks also detect leaks.
  */
 class TopicTableTest {
   @Test

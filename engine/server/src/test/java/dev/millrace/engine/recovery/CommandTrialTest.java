@@ -21,7 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the detection of unsupported commands from a master before they are applied. */
+/**
+ * Tests how a replica detects an unsupported command from its master before applying the command.
+ */
 class CommandTrialTest {
   private static final PluginCommands NO_PLUGINS = _ -> _ -> {};
 
@@ -40,8 +42,8 @@ class CommandTrialTest {
   }
 
   /**
-   * Runs the command on the live dataset. Returns "done" on success; on an error, whether a replica
-   * "goes on" or "stops".
+   * Runs the command on the live dataset, and returns "done" if it succeeds. After an error,
+   * returns "goes on" if a replica would continue replicating, and "stops" otherwise.
    */
   private String apply(Request request) {
     Command command = ((Command) Objects.requireNonNull(request.command())).called(request);

@@ -29,8 +29,8 @@ class StreamDecodingTest {
   }
 
   /**
-   * Returns the last argument of each command, decoded by a thread that runs at most two chunks
-   * ahead.
+   * Decodes the input and returns the last argument of each command. A worker thread does the
+   * decoding, at most two chunks ahead of the caller.
    */
   private List<String> decoded(String stream) throws IOException {
     List<String> found = new ArrayList<>();

@@ -90,7 +90,7 @@ class UnitScannerTest {
         command("MULTI") + command("SET", "k", "v") + "*2\r\n$6\r\nAPPEND\r\n$" + length;
     String after = "\r\n" + command("EXEC");
     long valueAt = before.length() + 2L;
-    // A sparse file, so the zeros cost neither space nor time.
+    // Use a sparse file, so that the huge value costs neither disk space nor time.
     try (FileChannel file =
             FileChannel.open(
                 directory.resolve("segment"),

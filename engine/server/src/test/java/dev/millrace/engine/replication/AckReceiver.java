@@ -6,7 +6,7 @@ import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.List;
 
-/** Exposes the ACK accounting of the real {@link Replica} to simulations. */
+/** Lets a simulation process ACKs with the real {@link Replica} class. */
 public final class AckReceiver {
   private static final Client CLIENT =
       new Client(0, null, new ReplyWriter(new ReplyPool(), DetachedConnection.create()), 0);

@@ -2,7 +2,10 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.engine.command.Client;
 
-/** Replicas without a connection, for testing code that inspects replica state. */
+/**
+ * A fixture that creates replicas without connections, for testing code that inspects replica
+ * state.
+ */
 public final class AttachedReplicas {
   public final Replicas all = new Replicas();
 

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.aof.retention.Headroom;
 import org.junit.jupiter.api.Test;
 
-/** Tests lag states for a replica whose maximum allowed lag is 1,000 bytes. */
+/**
+ * Tests how a master classifies a replica's lag. The maximum allowed lag in these tests is 1,000
+ * bytes.
+ */
 class LagTest {
   private static Lag lag(long bytes, long seconds, double growth) {
     return new Lag(bytes, seconds * 1000, growth, Headroom.within(1000, bytes, ""));

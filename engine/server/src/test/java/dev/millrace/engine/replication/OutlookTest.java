@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how long an absent replica can still resume. The stream has 10,000 bytes: the last 100 are
- * in the backlog, and the AOF starts at offset 2,000.
+ * Tests the estimate of how much longer a disconnected replica can partially resync. In these tests
+ * the replication stream has 10,000 bytes. The backlog holds the last 100, and the AOF starts at
+ * offset 2,000.
  */
 class OutlookTest {
   private static final SplittableRandom RANDOM = new SplittableRandom(1);

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the tracking of absent replicas across connects and disconnects. */
+/**
+ * Tests the master's list of absent replicas, which are replicas that have disconnected and not yet
+ * returned.
+ */
 class ReplicasTest {
   private static final ReplicationId ID = ReplicationId.parse("a".repeat(40));
   private static final ReplicationId FOREIGN = ReplicationId.parse("b".repeat(40));

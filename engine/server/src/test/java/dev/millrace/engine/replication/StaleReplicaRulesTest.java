@@ -17,7 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a master decides by the lag of its replicas. */
+/** Tests how replica lag affects {@code min-replicas-to-write} and FAILOVER on a master. */
 class StaleReplicaRulesTest {
   private final ReplicationSettings settings = new Config().replication;
   private final ReplyPool pool = new ReplyPool();

@@ -11,7 +11,7 @@ import dev.millrace.engine.recovery.PastDataset;
 import java.lang.reflect.Field;
 
 /**
- * Lets a simulation watch the executor of a server that has not started yet. It goes through
+ * Lets a simulation observe a server's executor. Attach it before the server starts. It uses
  * reflection, so that the production code needs no hook on its hot path.
  */
 public final class Insight {
@@ -24,12 +24,14 @@ public final class Insight {
     this.subsystems = get(server, "subsystems", Subsystems.class);
   }
 
-  /** An empty dataset with all commands, and no AOF, recovery or replication. */
+  /**
+   * Creates an empty dataset that supports all commands but has no AOF, recovery or replication.
+   */
   public static OwnDataset newDataset() {
     return new DatasetOfPart(new Config());
   }
 
-  /** Selects the database in which a {@link #newDataset} runs commands. */
+  /** Selects the current database of a dataset created by {@link #newDataset}. */
   public static void select(OwnDataset dataset, int database) {
     get(dataset, "past", PastDataset.class).dataset().asking.select(database);
   }
@@ -42,7 +44,10 @@ public final class Insight {
     return subsystems.storage();
   }
 
-  /** Calls the listener right after each effect has been offered to the stream. */
+  /**
+   * Registers a listener that is called right after each command is propagated to the replication
+   * stream.
+   */
   public void afterEffect(Effects.Sink listener) {
     Dispatcher dispatcher = core().dataset().dispatching.serving();
     Effects.Sink stream = get(dispatcher, "sink", Effects.Sink.class);
@@ -56,7 +61,10 @@ public final class Insight {
     set(get(dispatcher, "waiters", Object.class), "sink", both);
   }
 
-  /** Calls the listener after each round, when its writes are published and before any reply. */
+  /**
+   * Registers a listener that is called after each executor loop iteration. At that point the
+   * writes are in the replication stream, but no reply has been sent.
+   */
   public void afterRound(Runnable listener) {
     Executor executor = get(server, "executor", Executor.class);
     Runnable wakeLoops = get(executor, "network", Runnable.class);

@@ -77,7 +77,10 @@ class PauseTest {
     }
   }
 
-  /** The pause outlasts the test's timeout, so a command that waits for it fails the test. */
+  /**
+   * Sends commands that must be rejected during CLIENT PAUSE, and returns the replies. If a command
+   * is paused instead, the test times out.
+   */
   private static List<String> refusalsInPause(int port, String mode) {
     try (RespClient plain = RespClient.connect(port);
         RespClient reader = RespClient.connect(port);

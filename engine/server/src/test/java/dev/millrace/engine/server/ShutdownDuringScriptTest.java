@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A shutdown persists either all or none of the writes of a slow script and its enclosing
- * transaction.
+ * Tests a shutdown while a slow script runs. The writes of the script, and of any transaction
+ * around it, must be persisted completely or not at all.
  */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @Tag("server")
@@ -116,7 +116,9 @@ class ShutdownDuringScriptTest {
     }
   }
 
-  /** Starts a server with key {@code k} saved and a low {@code busy-reply-threshold}. */
+  /**
+   * Starts a server with a low {@code busy-reply-threshold}, sets the key {@code k}, and runs SAVE.
+   */
   private static LiveServer withSlowScripts(String appendonly) {
     LiveServer server =
         LiveServer.start(

@@ -102,8 +102,8 @@ class ShutdownTest {
   void theFinalSaveShouldHoldEveryAcknowledgedWrite() {
     SimulatedServer server = SimulatedServer.start("save 900 1", "appendonly no");
     server.client().text("DEBUG", "POPULATE", "100");
-    // If applied, the rate limit would make the save take hours. The key delay makes it take one
-    // second.
+    // The final save must ignore this rate limit, or it would take hours. The per-key delay makes
+    // the save take one second.
     server.client().text("CONFIG", "SET", "snapshot-max-rate", 1, "rdb-key-save-delay", 10_000);
     RespClient writer = server.connect();
     long acknowledged = Long.parseLong(writer.text("INCR", "n"));
@@ -153,7 +153,7 @@ class ShutdownTest {
   void aForcedShutdownShouldReportAMissingAofFile() throws Exception {
     try (LiveServer server = LiveServer.start("--appendfsync", "always")) {
       server.client().text("SET", "k", "v");
-      // Otherwise the background check would repair the AOF.
+      // Pause the cron, so that the background check does not repair the AOF.
       server.client().text("DEBUG", "PAUSE-CRON", 1);
       String segment = new SegmentName(0).fileName();
       Files.delete(server.logDirectory().resolve(segment));
@@ -169,7 +169,7 @@ class ShutdownTest {
     try (LiveServer server = LiveServer.start("--aof-segment-size", "4096")) {
       // Replace the data directory with a file, so that the next segment cannot be created.
       server.client().text("DEBUG", "PAUSE-CRON", 1);
-      // A running server would recreate the directory between these two steps.
+      // Suspend the server, or it could recreate the directory between the next two steps.
       Signals.freeze(server.processId());
       Path away = Files.move(server.directory(), Path.of(server.directory() + ".away"));
       Files.createFile(server.directory());
@@ -305,7 +305,8 @@ class ShutdownTest {
       server.stop();
       server.restart();
       assertThat(server.client().text("GET", "k")).isEqualTo("1");
-      // The previous replication ID is stored only in the ledger.
+      // This proves that the AOF's metadata (the ledger) survived, because nothing else stores the
+      // previous replication ID.
       assertThat(server.infoField("replication", "master_replid2")).isEqualTo(id);
       assertThat(server.log()).doesNotContain("ledger");
     }
@@ -328,7 +329,7 @@ class ShutdownTest {
   }
 
   private static void awaitShuttingDown(Peer server) {
-    // Each round trip takes time, real or virtual.
+    // No sleep is needed, because each INFO round trip lets real or simulated time pass.
     while (!server.info("server").containsKey("shutdown_in_milliseconds")) {
       Thread.onSpinWait();
     }

@@ -8,7 +8,7 @@ public final class Broken extends AssertionError {
   }
 
   /** Throws with the formatted message unless the invariant holds. */
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
+  @SuppressWarnings("AnnotateFormatMethod") // FormatMethod would need another dependency
   public static void unless(boolean kept, String how, Object... details) {
     if (!kept) {
       throw new Broken(how.formatted(details));

@@ -3,7 +3,7 @@ package dev.millrace.engine.simulation;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The network between simulated processes: message latency and partitions. */
+/** Simulates the network between processes, including message latency and partitions. */
 public class SimulatedNetwork {
   private static final int MOST_PROCESSES = 64;
 
@@ -24,7 +24,7 @@ public class SimulatedNetwork {
     this.story = story;
   }
 
-  /** Allocates the index of a new process in the partition table. */
+  /** Registers a new process, and returns its index in the matrix of blocked links. */
   int add() {
     return processes++;
   }

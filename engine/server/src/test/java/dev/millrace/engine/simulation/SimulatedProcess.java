@@ -23,7 +23,7 @@ public abstract class SimulatedProcess {
 
   public final String name;
 
-  /** The index of this process in the network's partition table. */
+  /** The index of this process in the network's matrix of blocked links. */
   final int number;
 
   private final SimulatedNetwork around;
@@ -45,7 +45,10 @@ public abstract class SimulatedProcess {
   /** Called when the process starts. */
   protected abstract void begin();
 
-  /** Called when the process is killed, to apply the effects that its peers observe. */
+  /**
+   * Called when the process is killed. Implementations simulate what other processes notice of the
+   * crash.
+   */
   protected abstract void ended();
 
   /** Whether the process is alive, even if suspended. */
@@ -94,7 +97,9 @@ public abstract class SimulatedProcess {
     ended();
   }
 
-  /** Kills the process at the call site. Never returns normally. */
+  /**
+   * Kills the process in the middle of its current operation, by throwing. Never returns normally.
+   */
   public final void killHere() {
     kill();
     throw Killed.NOW;
@@ -106,8 +111,8 @@ public abstract class SimulatedProcess {
   }
 
   /**
-   * Resumes a suspended process, which handles its queued messages and expired timers in either
-   * order.
+   * Resumes a suspended process. It then handles its queued messages and its expired timers; which
+   * come first is random.
    */
   public final void goOn() {
     stopped = false;

@@ -4,16 +4,20 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulated time: events run in the order of their time, then in the order they were scheduled.
- * Methods count in milliseconds unless their name says nanoseconds.
+ * A simulated clock with an event queue. Events run in time order, and events with the same time
+ * run in the order they were scheduled. Methods use milliseconds unless their name says
+ * nanoseconds.
  *
- * <p>Nothing is scheduled far ahead, so this is a timing wheel with one slot per millisecond.
+ * <p>No event is scheduled far ahead, so the queue is a timing wheel with one slot per millisecond.
  */
 public final class Timeline {
   private static final int SLOTS = 1 << 17;
   private static final long MILLI = 1_000_000;
 
-  /** The events of a slot form a circular list sorted by time; the slot points to its tail. */
+  /**
+   * A scheduled event. The events in one slot of the timing wheel form a circular list, sorted by
+   * time. The slot points to the last event.
+   */
   private static final class Event {
     final long atNanos;
     final Runnable work;

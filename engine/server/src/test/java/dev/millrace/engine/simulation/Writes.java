@@ -3,9 +3,9 @@ package dev.millrace.engine.simulation;
 import java.util.Arrays;
 
 /**
- * A tree of all writes, in which each write points to its predecessor. A dataset is identified by
- * its last write, with 0 for the empty dataset, so the tree shows whether two servers are identical
- * or have diverged.
+ * Models the writes of a simulation as a tree, in which each write points to the previous write. A
+ * dataset is represented by the ID of its last write, or by 0 if it is empty. The tree shows
+ * whether two servers have the same data or have diverged.
  */
 public final class Writes {
   private int[] before = new int[256];

@@ -5,7 +5,9 @@ import dev.millrace.engine.memory.Region;
 import java.nio.charset.StandardCharsets;
 import java.util.random.RandomGenerator;
 
-/** An off-heap copy of test data, sized exactly so that an over-read is detected. */
+/**
+ * An off-heap copy of test data. It has no spare capacity, so that a read past the end is detected.
+ */
 final class Bytes implements AutoCloseable {
   private final Region region;
   private final int length;

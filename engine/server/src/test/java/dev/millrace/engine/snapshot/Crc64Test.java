@@ -58,7 +58,10 @@ class Crc64Test {
     return Crc64.update(Crc64.EMPTY, bytes, 0, bytes.length);
   }
 
-  /** The textbook form: the message as a polynomial, most significant coefficient first. */
+  /**
+   * A reference implementation that computes the CRC bit by bit, using textbook polynomial division
+   * with the most significant coefficient first.
+   */
   private static long bitwise(byte[] bytes, int from, int length) {
     long remainder = 0;
     for (int i = from; i < from + length; i++) {

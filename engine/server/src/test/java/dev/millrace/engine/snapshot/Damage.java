@@ -16,8 +16,8 @@ final class Damage {
   private Damage() {}
 
   /**
-   * Returns a corrupted copy: truncated, or with bytes flipped, replaced by special or random
-   * values, duplicated or removed.
+   * Returns a copy with a few random corruptions. Each corruption truncates the data, flips a bit,
+   * or replaces, duplicates or removes a byte.
    */
   static byte[] some(RandomGenerator random, byte[] whole) {
     byte[] bytes = whole.clone();

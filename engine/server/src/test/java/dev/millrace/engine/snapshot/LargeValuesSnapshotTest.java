@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests large values that a snapshot writes in slices. The file must contain their state at the
- * snapshot point, regardless of later writes.
+ * Tests large values, which a snapshot writes in several steps. The file must contain each value as
+ * it was when the snapshot started, regardless of later writes.
  */
 @Timeout(120)
 class LargeValuesSnapshotTest {
@@ -108,7 +108,7 @@ class LargeValuesSnapshotTest {
     }
 
     private static String value(int element, int choice) {
-      // Two choices have the same length, to exercise in-place overwrites.
+      // Two of the three prefixes have the same length, to exercise in-place overwrites.
       return (choice == 0 ? "value:" : choice == 1 ? "VALUE:" : "a longer value:") + element;
     }
   }
@@ -268,7 +268,7 @@ class LargeValuesSnapshotTest {
     }
   }
 
-  /** A running snapshot, advanced the same way as in the server. */
+  /** A snapshot in progress, which the test advances step by step as the server does. */
   private final class Snapshot {
     private final CompletableFuture<SnapshotOutcome> ended = new CompletableFuture<>();
     private final SnapshotChannel channel;

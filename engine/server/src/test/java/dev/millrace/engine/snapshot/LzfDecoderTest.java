@@ -8,9 +8,12 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Source and target have their exact lengths, so the checked mode finds any access past them. */
+/**
+ * Tests {@link LzfDecoder}. The input and output buffers have no spare capacity, so bounds checking
+ * detects any access past their ends.
+ */
 class LzfDecoderTest {
-  /** Random LZF instructions and their expected output, computed byte by byte. */
+  /** Random LZF-compressed data, and the bytes that it must decompress to. */
   private record Sample(byte[] packed, byte[] plain) {
     static Sample of(SplittableRandom random) {
       ByteArrayOutputStream packed = new ByteArrayOutputStream();

@@ -17,12 +17,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Model test for a plugin's value type. It interleaves random writes, a sliced snapshot, lazy
- * freeing and a compaction that moves every block. The oracle is a twin dataset that runs only the
- * writes; checked memory detects stale addresses and leaks.
+ * A reusable randomized test for a plugin's value type. It interleaves random writes with an
+ * incremental snapshot, lazy freeing, and a memory compaction that moves every block. The results
+ * must match a second dataset that runs only the writes. The checks enabled by {@link
+ * Memory#CHECKED} detect stale addresses and leaks.
  */
 public final class ModuleTypeModel implements AutoCloseable {
-  /** The keys that the writes may use. */
+  /** The keys that the plugin's generated write commands may use. */
   public static final List<String> KEYS = List.of("k0", "k1", "k2");
 
   private static final int CHUNK = SnapshotChannel.CHUNK_BYTES;
@@ -47,7 +48,10 @@ public final class ModuleTypeModel implements AutoCloseable {
     compaction = new Compaction(live.keyspace(), BlockMover.ofAllSlabs(live.memory()));
   }
 
-  /** Checks that a snapshot taken during writes contains the values as of the snapshot point. */
+  /**
+   * Takes a snapshot while writes continue, and checks that it contains the values as they were
+   * when it started.
+   */
   public void checkSnapshot(Path file) throws Exception {
     for (int i = 0; i < WRITES_BETWEEN_SNAPSHOTS; i++) {
       write();

@@ -38,7 +38,7 @@ final class OldPayloads {
 
   private OldPayloads() {}
 
-  /** Values in the encodings of Redis versions older and newer than 7.0. */
+  /** Returns serialized values in the RDB encodings of Redis versions before and after 7.0. */
   static List<byte[]> all() {
     return List.of(
         // plain encodings: list, set, sorted set with text scores, hash
@@ -47,17 +47,18 @@ final class OldPayloads {
         hex("03" + "03" + "0161" + "03312e35" + "0162" + "fe" + "0163" + "ff"),
         hex("04" + "01" + "0161" + "0162"),
         hex("05" + "01" + "0161" + "000000000000f83f"),
-        // a hash as zipmap; a list, a sorted set, a hash as ziplist; a list of ziplists
+        // a zipmap hash; a ziplist-encoded list, sorted set and hash; a quicklist of ziplists
         hex("09" + "07" + "01" + "0161" + "010062" + "ff"),
         hex("0a" + "15" + ZIPLIST_A_1_B_2),
         hex("0c" + "15" + ZIPLIST_A_1_B_2),
         hex("0d" + "15" + ZIPLIST_A_1_B_2),
         hex("0e" + "02" + "15" + ZIPLIST_A_1_B_2 + "15" + ZIPLIST_A_1_B_2),
-        // a set as listpack
+        // a listpack-encoded set
         hex("14" + "0f" + "0f0000000300" + "816102" + "0101" + "816202" + "ff"),
         // a hash with an expiring field
         hex("18" + "00d8c32cbb030000" + "02" + "01" + "0161" + "0162" + "00" + "0163" + "0164"),
-        // a hash with an expiring field in release-candidate format, and two template hashes
+        // a hash with an expiring field, as a Redis release candidate wrote it; two
+        // template-encoded hashes
         hex("16" + "01" + "81000003bb2cc3d800" + "0161" + "0162"),
         hex("1f" + "01" + "01" + "0161" + "0162"),
         hex("1d" + "01" + "01" + "0161" + "0b" + "0b0000000200" + "0701" + "0101" + "ff"));

@@ -82,7 +82,8 @@ class OtherVersionsTest {
   }
 
   /**
-   * Writes a stream with one pending entry, 1-1 f v, stopping before the consumer's pending list.
+   * Writes the first part of a Redis Stream that has one pending entry ({@code 1-1 f v}). The
+   * caller writes the rest, starting with the consumer's pending list.
    */
   private static Rdb stream(Rdb rdb, int type) {
     rdb.octets(type).string("s").octets(1, 16).id(1, 1);
@@ -119,7 +120,10 @@ class OtherVersionsTest {
     assertThat(ask("GET k")).isEqualTo("on its way");
   }
 
-  /** Encodes the ID that starts a module value: nine 6-bit characters and a 10-bit version. */
+  /**
+   * Encodes the module type ID that precedes a module value in an RDB. The ID consists of nine
+   * 6-bit characters and a 10-bit version.
+   */
   private static int[] moduleValue(String name) {
     String letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     long id = name.chars().mapToLong(letters::indexOf).reduce(0, (all, one) -> all << 6 | one);
@@ -175,7 +179,10 @@ class OtherVersionsTest {
     assertThat(ask("ZSCORE z a")).isEqualTo("-0");
   }
 
-  /** Converts the value to a DUMP payload with the footer for {@code version}. */
+  /**
+   * Converts an RDB that holds one value into a DUMP payload, by removing the header and appending
+   * a footer with {@code version}.
+   */
   private static byte[] payload(Rdb rdb, int version) {
     byte[] all = rdb.bytes();
     return OldPayloads.sum(Arrays.copyOfRange(all, 9, all.length), version);

@@ -22,7 +22,7 @@ import java.util.Map;
  * bytes.
  */
 final class RdbImage implements RdbVisitor {
-  /** One key; texts hold one byte per char. */
+  /** The value and metadata of one key. The value string holds one byte per char. */
   record Item(String value, boolean stored, long expireAtMillis, long idleSeconds, int frequency) {}
 
   final Map<String, String> aux = new LinkedHashMap<>();
@@ -53,7 +53,7 @@ final class RdbImage implements RdbVisitor {
     return image;
   }
 
-  /** Writes string keys into database 0. */
+  /** Returns the bytes of an RDB that has the given string keys in database 0. */
   static byte[] write(Map<String, byte[]> keys, boolean compress) {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     try (RdbWriter writer = new RdbWriter(Channels.newChannel(file), compress, true)) {

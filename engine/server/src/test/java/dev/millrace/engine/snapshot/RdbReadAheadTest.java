@@ -26,10 +26,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that read-ahead produces the same results and errors as a plain reader. */
+/**
+ * Checks that reading an RDB gives the same data and errors with and without the read-ahead thread.
+ */
 @Tag("server")
 class RdbReadAheadTest {
-  /** The scanner leaves the last few bytes of an RDB to the reader. */
+  /**
+   * Filler for the test RDBs. It is needed because the read-ahead scanner skips the last few bytes
+   * of an RDB.
+   */
   private static final String PADDING = "p".repeat(20);
 
   @Test
@@ -105,7 +110,8 @@ class RdbReadAheadTest {
   void shouldDecompressAStringThatSpansTwoChunks() throws IOException {
     Rdb rdb = new Rdb(10).octets(0).string(PADDING);
     int offset = rdb.bytes().length;
-    // The length byte of the string is read as the start of a literal of 31 bytes.
+    // Build an LZF string by hand. The length byte (30) that string() writes doubles as the LZF
+    // opcode for a 31-byte literal.
     byte[] file = rdb.octets(0xc3, 34, 35).string("x".repeat(30)).octets('y', 0x40, 0).end(true);
     try (RdbChunkSource source =
             new RdbChunkSource(new Pieces(file, offset + 25, null), true, KeyHashing.PLAIN);
@@ -124,8 +130,8 @@ class RdbReadAheadTest {
   void shouldFindEveryKeyThatAStockServerSaves(String peer) throws IOException {
     try (RealRedis redis =
         peer.equals("REDIS_7") ? RealRedis.start() : LaterPeers.valueOf(peer).start()) {
-      // A server that does not support a command rejects it, and saves the key without that
-      // feature.
+      // The script uses pcall for newer commands, so a server that lacks one just saves the key
+      // without that feature.
       String script =
           """
           for _, size in ipairs({3, 600}) do
@@ -157,7 +163,7 @@ class RdbReadAheadTest {
     }
   }
 
-  /** Runs the reading stage step by step, without a thread. */
+  /** Runs the read-ahead scan on the calling thread, and returns the keys that it finds. */
   private static Keys scanned(byte[] file, int piece) throws IOException {
     Keys keys = new Keys();
     try (RdbChunkSource source =

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An aux field is added to an RDB that is read in parts of any size. */
+/** Tests inserting an aux field into an RDB while the RDB is streamed, with random read sizes. */
 class RdbWithAuxTest {
 
   private final SplittableRandom random = new SplittableRandom(1);

@@ -15,17 +15,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Fuzzes RESTORE in checked memory with corrupt payloads that have valid checksums. Each payload
- * must be rejected, or yield a value that works with all commands and survives DUMP and RESTORE.
- * Use {@code -Dmillrace.fuzz=10000000} for a long run and {@code -Dmillrace.fuzz.seed=N} for other
- * mutations.
+ * Fuzzes RESTORE with corrupt payloads that have valid checksums. Memory accesses are
+ * bounds-checked. Each payload must either be rejected or produce a usable value, which works with
+ * all commands and survives DUMP and RESTORE.
+ *
+ * <p>Use {@code -Dmillrace.fuzz=10000000} for a long run and {@code -Dmillrace.fuzz.seed=N} for
+ * other mutations.
  */
 @Tag("server")
 class RestoreFuzzTest {
   private static final long CYCLES = Long.getLong("millrace.fuzz", 20_000);
   private static final long SEED = Long.getLong("millrace.fuzz.seed", 1717);
 
-  /** The number of cycles between leak checks, which flush all keys. */
+  /** The number of fuzz iterations between two leak checks. Each leak check flushes all keys. */
   private static final int ROUND = 2_000;
 
   /** Payloads larger than this are chosen less often, because they are slower to test. */
@@ -36,8 +38,8 @@ class RestoreFuzzTest {
   private static final int FREE_BYTES = 256 << 10;
 
   /**
-   * Allowed memory per payload byte: LZF expands up to 88 times, and the in-memory value is larger
-   * still.
+   * The memory that a restored value may use per byte of payload. LZF data can expand 88-fold, and
+   * the in-memory value is larger still.
    */
   private static final int BYTES_PER_BYTE = 4096;
 
@@ -199,7 +201,7 @@ class RestoreFuzzTest {
 
   private static void empty(CommandRunner runner) {
     runner.wire("FLUSHALL");
-    // Discard the effects that the runner records, or a long run would fill the heap.
+    // Discard the propagated commands that the runner records, or a long run would fill the heap.
     var _ = runner.takeStreamArguments();
     while (runner.keyspace().lazyFreeSlice(1_000_000)) {
       // drain the lazy-free queue
@@ -207,7 +209,9 @@ class RestoreFuzzTest {
     assertThat(runner.keyspace().usedBytes()).as("memory is lost").isLessThan(64 << 10);
   }
 
-  /** Payloads of every type and encoding, without their footers. */
+  /**
+   * Returns DUMP payloads of every type and encoding, without their version and checksum footers.
+   */
   private static List<byte[]> corpus() {
     List<byte[]> corpus = new ArrayList<>(OldPayloads.all());
     try (RealRedis redis = RealRedis.start("--list-max-listpack-size", "5")) {
@@ -228,7 +232,8 @@ class RestoreFuzzTest {
         byte[] body = Arrays.copyOf(dump, dump.length - 10);
         corpus.add(body);
         if (body[0] == STREAM) {
-          // A stream without consumer groups has the same bytes in later versions.
+          // Also add the payload with the newer RDB type byte. For a stream without consumer
+          // groups, the remaining bytes are the same.
           byte[] later = body.clone();
           later[0] = STREAM_OF_LATER_VERSIONS;
           corpus.add(later);

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares when and in which order blocked clients are served with redis-server. */
+/**
+ * Checks that blocked clients are served at the same point and in the same order as in
+ * redis-server.
+ */
 @Timeout(120)
 @SuppressWarnings({"NullAway", "try"}) // a null reply would fail the test anyway
 @Tag("server")

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares the AOF with redis-server's when blocked clients are served. */
+/** Checks that serving blocked clients writes the same commands to the AOF as in redis-server. */
 @Timeout(60)
 @Tag("server")
 class WaitingStreamTest {

@@ -25,7 +25,7 @@ class IterationCommandsTest {
     }
   }
 
-  /** The cursor and then the keys of a SCAN reply. */
+  /** Runs a SCAN command, and returns the cursor followed by the keys. */
   private List<String> scan(Object... command) {
     List<String> parts = new ArrayList<>();
     for (String line : runner.wire(command).split("\r\n")) {

@@ -252,7 +252,10 @@ class ScriptServerTest {
     }
   }
 
-  /** Runs a separate process, because the server's heap is small and exhausting it is fatal. */
+  /**
+   * Runs the server in a separate process, because the test needs a small heap and exhausting the
+   * heap is fatal.
+   */
   @Test
   @Tag("long")
   void l7_largeLuaStringsCannotExhaustTheJavaHeap() {

@@ -21,7 +21,10 @@ class ScriptsBesideRedisTest {
   private static final int RESP2 = 0;
   private static final int RESP3 = 1;
 
-  /** Each line is a script, or a whole command if it starts with '!'. */
+  /**
+   * Reads the non-blank lines of a test resource. Each line is a Lua script, or a complete command
+   * if the line starts with '!'.
+   */
   private static List<String> lines(String name) throws IOException {
     try (InputStream in =
         Objects.requireNonNull(

@@ -18,7 +18,8 @@ class SorterTest {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     try (SlabAllocator memory = new SlabAllocator()) {
       long least = Long.MAX_VALUE;
-      // Repeat until JIT-compiled; before that, each access allocates short-lived objects.
+      // Repeat until the sort is JIT-compiled. Until then, each memory access allocates short-lived
+      // objects.
       for (int round = 0; round < 8 && least > 16 * ELEMENTS; round++) {
         long before = threads.getCurrentThreadAllocatedBytes();
         sort(memory);

@@ -21,13 +21,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares the entries that XREADGROUP CLAIM returns with a model, under constant defragmentation.
+ * Checks the results of XREADGROUP CLAIM against a reference model, while defragmentation runs
+ * constantly.
  */
 class ClaimOrderTest {
   private static final Pattern ID = Pattern.compile("\r\n(\\d+)-0\r\n");
   private static final int ENTRIES = 600;
 
-  /** An entry released by XNACK has time 0 and a release sequence number; others have MAX_VALUE. */
+  /**
+   * The model of a pending entry. After XNACK, {@code millis} is 0 and {@code release} is the
+   * sequence number of that XNACK. Otherwise {@code release} is Long.MAX_VALUE.
+   */
   private record Delivery(String consumer, long millis, long release) {}
 
   private final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1);

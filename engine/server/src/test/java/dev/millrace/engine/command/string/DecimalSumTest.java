@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The oracle is {@link LongDouble}, which {@link LongDoubleTest} compares with Redis. */
+/**
+ * Checks {@link DecimalSum} against {@link LongDouble}. {@link LongDoubleTest} in turn checks that
+ * class against Redis.
+ */
 class DecimalSumTest {
   private static final int PAIRS = 100_000;
 
@@ -94,7 +97,10 @@ class DecimalSumTest {
     return sign + whole + (random.nextInt(6) == 0 ? "" : "." + digits(random, random.nextInt(21)));
   }
 
-  /** Runs of nines and zeros make carries, and halves make ties. */
+  /**
+   * Returns random digits. Favors runs of nines and zeros, which cause carries, and fives, which
+   * cause rounding ties.
+   */
   private static String digits(RandomGenerator random, int count) {
     String[] alphabets = {"0123456789", "9", "00000001", "05", "99999990"};
     String alphabet = alphabets[random.nextInt(alphabets.length)];

@@ -79,7 +79,8 @@ class LongDoubleTest {
           case 6 ->
               "0X" + Long.toHexString(random.nextLong()) + "P" + (random.nextInt(33_000) - 16_500);
           case 7 -> {
-            // At or just above the midpoint of two representable values; ties round to even.
+            // Generate a number at or just above the midpoint of two representable values. Ties
+            // round to even.
             String half = Long.toString((1L << 62) + random.nextInt(100)) + "8";
             yield half + (random.nextBoolean() ? ".5" : ".5000000000000000000000000001");
           }

@@ -8,7 +8,7 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A replica's stream passes through a fixed set of buffers. */
+/** Tests the fixed pool of buffers in which a replica receives the replication stream. */
 @Timeout(30)
 class ChunkPoolTest {
   private final ChunkPool pool = new ChunkPool();

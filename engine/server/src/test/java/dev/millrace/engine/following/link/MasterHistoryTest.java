@@ -52,7 +52,8 @@ class MasterHistoryTest {
   }
 
   /**
-   * Malformed fields yield no history, and neither does a replica whose own master link is down.
+   * An INFO reply is unusable if a field is malformed, or if the reply comes from a replica whose
+   * master link is down.
    */
   @ParameterizedTest
   @CsvSource({

@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A lost signal makes these tests wait for longer than their timeout. */
+/** Tests that {@link Wakeup} loses no signal. A lost signal shows up as a test timeout. */
 @Timeout(30)
 class WakeupTest {
   private static final long FOR_EVER_MILLIS = 3_600_000;

@@ -38,7 +38,9 @@ class LinkTest {
 
   enum Kind {
     IO_URING,
-    /** As on a kernel before Linux 6.17. */
+    /**
+     * Uses io_uring without multishot receives, as the server does on kernels before Linux 6.17.
+     */
     IO_URING_WITHOUT_MULTISHOT,
     EPOLL,
     NIO

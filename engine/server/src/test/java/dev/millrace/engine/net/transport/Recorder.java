@@ -4,7 +4,10 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.io.ByteArrayOutputStream;
 
-/** An endpoint that records link events and sends data in fixed-size ranges. */
+/**
+ * A test {@link Endpoint} that records the bytes and events of its {@link Link}. It can also send
+ * data in fixed-size chunks.
+ */
 final class Recorder implements Endpoint {
   final Link link;
   final ByteArrayOutputStream received = new ByteArrayOutputStream();

@@ -10,7 +10,10 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/** A readiness-based driver, like epoll, that connects simulated sockets to a real event loop. */
+/**
+ * A {@link Driver} that connects simulated sockets to a real event loop. Like epoll, it waits until
+ * a socket is ready.
+ */
 public final class SimulatedDriver extends Driver {
   private static final long BRIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 

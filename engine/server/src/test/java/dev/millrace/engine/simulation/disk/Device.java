@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 
-/** How long the operations of a disk take, and which of them fail. */
+/** Simulates the latency and the failures of disk operations. */
 public final class Device {
   private static final long HUNG_POLL_NANOS = 5_000_000;
 
@@ -35,7 +35,10 @@ public final class Device {
   private boolean hasDescriptors = true;
   private long changesUntilHang = Long.MAX_VALUE;
 
-  /** A healthy device, which delays the calling thread by {@code sleepNanos}. */
+  /**
+   * Creates a healthy device. It calls {@code sleepNanos} to simulate the latency of each
+   * operation.
+   */
   public Device(RandomGenerator random, LongConsumer sleepNanos) {
     this.random = random;
     this.sleepNanos = sleepNanos;
@@ -62,7 +65,7 @@ public final class Device {
     }
   }
 
-  /** Whether a failed fsync drops the dirty pages, as Linux usually does. */
+  /** Decides at random whether a failed fsync discards the dirty pages, as Linux usually does. */
   boolean dropsPages() {
     return random.nextInt(4) > 0;
   }

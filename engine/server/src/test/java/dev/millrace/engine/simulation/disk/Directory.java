@@ -12,11 +12,15 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * The entries of a directory, in their visible and their fsynced state. A power cut loses each
- * unsynced change independently; losing one also loses all later changes to the same name.
+ * A simulated directory, which tracks both its current entries and its fsynced entries. A power
+ * failure may lose any change that was not fsynced. If a change is lost, all later changes to the
+ * same file name are lost too.
  */
 final class Directory implements Inode {
-  /** A creation, a deletion or an atomic rename: the new inode of each name, or none. */
+  /**
+   * One atomic change to the directory: a creation, a deletion or a rename. Maps each affected name
+   * to its new inode, or to empty if the name is removed.
+   */
   private record Change(Map<String, Optional<Inode>> names) {
     void applyTo(Map<String, Inode> entries) {
       names.forEach((name, inode) -> entries.compute(name, (_, _) -> inode.orElse(null)));

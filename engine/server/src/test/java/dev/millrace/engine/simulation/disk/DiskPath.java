@@ -10,7 +10,10 @@ import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import org.jspecify.annotations.Nullable;
 
-/** A path on a simulated disk. {@code plain} is used only to manipulate names. */
+/**
+ * A path on a simulated disk. It delegates name operations to {@code plain}, an ordinary path that
+ * is never used for I/O.
+ */
 record DiskPath(Mount mount, Path plain) implements Path {
   private Path of(Path other) {
     return new DiskPath(mount, other);
@@ -119,7 +122,10 @@ record DiskPath(Mount mount, Path plain) implements Path {
     return other instanceof DiskPath path && mount.equals(path.mount) && plain.equals(path.plain);
   }
 
-  /** Excludes the mount's identity hash, which would make hash table order differ between runs. */
+  /**
+   * Hashes only the path name. Including the mount's identity hash would make hash table order
+   * differ between runs.
+   */
   @Override
   public int hashCode() {
     return plain.hashCode();

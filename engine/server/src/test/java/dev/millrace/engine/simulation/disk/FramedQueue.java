@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** Stands in for Chronicle Queue: a single file of length-prefixed records. */
+/** Replaces Chronicle Queue in simulations, using a single file of length-prefixed records. */
 final class FramedQueue implements RecordQueue {
   private static final String NAME = "records";
 
@@ -21,7 +21,10 @@ final class FramedQueue implements RecordQueue {
     file = FileSegmentStore.existing(directory).create(NAME);
   }
 
-  /** Reads all records. As in Chronicle Queue, reading stops at a header lost in a power cut. */
+  /**
+   * Reads all records. If a power failure has lost a record's header, reading stops there, as in
+   * Chronicle Queue.
+   */
   static void read(Path directory, Consumer<ByteBuffer> into) throws IOException {
     Path path = directory.resolve(NAME);
     ByteBuffer all = ByteBuffer.wrap(Files.exists(path) ? Files.readAllBytes(path) : new byte[0]);
@@ -37,7 +40,7 @@ final class FramedQueue implements RecordQueue {
 
   @Override
   public void append(byte[] record) throws IOException {
-    // Aligned, so that no header spans two sectors.
+    // Pad each record to a multiple of four bytes, so that no length header spans two sectors.
     ByteBuffer frame = ByteBuffer.allocate(aligned(Integer.BYTES + record.length));
     file.write(frame.putInt(record.length).put(record).clear(), end);
     end += frame.capacity();

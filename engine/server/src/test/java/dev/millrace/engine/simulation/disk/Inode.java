@@ -4,6 +4,8 @@ import java.util.random.RandomGenerator;
 
 /** A file or directory, independent of the names that link to it. */
 sealed interface Inode permits RegularFile, Directory {
-  /** Loses a random part of the changes that were not fsynced. */
+  /**
+   * Simulates a power failure, by discarding a random subset of the changes that were not fsynced.
+   */
   void cutPower(RandomGenerator random);
 }

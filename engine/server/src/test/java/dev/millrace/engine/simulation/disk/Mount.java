@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** A simulated disk as the file system of one process. */
+/** The {@link FileSystem} through which one process accesses a {@link SimulatedDisk}. */
 final class Mount extends FileSystem implements Volume, RecordQueue.Format {
   private final SimulatedDisk disk;
   private final MountProvider provider = new MountProvider(this);
@@ -58,7 +58,10 @@ final class Mount extends FileSystem implements Volume, RecordQueue.Format {
     return new Lock(provider.newFileChannel(path, Set.of()));
   }
 
-  /** Only one process uses a disk at a time, so locks are tracked per mount. */
+  /**
+   * A simulated file lock. Locks are tracked per mount, which suffices because only one process
+   * uses a disk at a time.
+   */
   private final class Lock implements LockFile {
     private final DiskChannel channel;
     private boolean isHeld;

@@ -11,9 +11,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a file, in its visible and its fsynced state. A power cut either loses all
- * unsynced changes from a random sector on, or leaves each sector at a random version since the
- * last fsync. Lost appended data reads as zeros.
+ * A simulated file, which tracks both its current content and its fsynced content.
+ *
+ * <p>A power failure has one of two outcomes. Either the unsynced writes survive only up to a
+ * random point, or each sector reverts to a random version written since the last fsync. Appended
+ * data that is lost reads as zeros.
  */
 final class RegularFile implements Inode {
   private static final int SECTOR_BYTES = 512;
@@ -39,7 +41,7 @@ final class RegularFile implements Inode {
   }
 
   /** A write, or a truncation if {@code bytes} is null. */
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  @SuppressWarnings("ArrayRecordComponent") // Array contents are never compared.
   private record Change(int position, byte @Nullable [] bytes) {}
 
   private Content visible = new Content();
@@ -98,7 +100,7 @@ final class RegularFile implements Inode {
       }
     }
 
-    /** Marks the pages clean without writing them to disk. */
+    /** Simulates a failed fsync, which marks the dirty pages clean without writing them to disk. */
     void drop() {
       hasDroppedPages |= covered().removeIf(change -> change.bytes() != null);
     }
@@ -113,8 +115,8 @@ final class RegularFile implements Inode {
   }
 
   /**
-   * Evicts the clean pages from the page cache. Returns whether a failed fsync had dropped any of
-   * them.
+   * Evicts the file's clean pages from the page cache. Returns whether that loses data, which
+   * happens if a failed fsync had marked unwritten pages clean.
    */
   boolean evict() {
     if (hasDroppedPages) {
@@ -126,7 +128,7 @@ final class RegularFile implements Inode {
     return hasDroppedPages;
   }
 
-  /** Replaces one fsynced sector by garbage; false if there is none. */
+  /** Overwrites a random fsynced sector with garbage. Returns false if no sector is fsynced. */
   boolean corrupt(RandomGenerator random) {
     int size = Math.min(synced.size, visible.size);
     if (size == 0) {
@@ -169,7 +171,10 @@ final class RegularFile implements Inode {
     unsynced.forEach(change -> persist(change, _ -> surviving[0]-- > 0));
   }
 
-  /** A sector that misses one change misses the later ones too. */
+  /**
+   * Discards unsynced writes in random sectors. Once a write to a sector is lost, all later writes
+   * to that sector are lost too.
+   */
   private void loseSectors(RandomGenerator random) {
     int lossesInHundred = 1 << random.nextInt(7);
     Set<Integer> lost = new HashSet<>();

@@ -15,9 +15,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A volume of finite size, which a process accesses through a {@link Mount}. The public methods
- * simulate other programs and power cuts, and take no simulated time. As on Linux, a deleted file
- * stays readable, and keeps its space, until it is closed.
+ * A simulated disk of finite size, which a process accesses through a {@link Mount}. The public
+ * methods inject outside events, such as a power failure or another program's writes, and take no
+ * simulated time. As on Linux, a deleted file stays readable and keeps its space until it is
+ * closed.
  */
 public final class SimulatedDisk {
   private static final int BLOCK_BYTES = 4096;
@@ -45,7 +46,7 @@ public final class SimulatedDisk {
     return device;
   }
 
-  /** The file system for one process. Closing it closes that process's files. */
+  /** Creates a file system view for one process. Closing the view closes that process's files. */
   public FileSystem mount() {
     return new Mount(this);
   }
@@ -72,7 +73,10 @@ public final class SimulatedDisk {
     foreignBytes = 0;
   }
 
-  /** Loses a random part of what was not fsynced. No process may be running. */
+  /**
+   * Simulates a power failure, by discarding a random subset of the changes that were not fsynced.
+   * No process may be running.
+   */
   public void cutPower(RandomGenerator random) {
     root.cutPower(random);
     recount();
@@ -85,7 +89,10 @@ public final class SimulatedDisk {
     recount();
   }
 
-  /** The files in a directory; none if it does not exist. */
+  /**
+   * Lists the files in a directory with their lengths. Returns an empty map if the directory does
+   * not exist.
+   */
   public SortedMap<String, Length> list(String directory) {
     SortedMap<String, Length> files = new TreeMap<>();
     if (find(Path.of(directory)) instanceof Directory found) {
@@ -123,8 +130,8 @@ public final class SimulatedDisk {
   }
 
   /**
-   * Simulates memory pressure by evicting all clean pages. Returns whether a failed fsync had
-   * dropped any of them.
+   * Simulates memory pressure by evicting all clean pages. Returns whether that loses data, which
+   * happens if a failed fsync had marked unwritten pages clean.
    */
   public boolean evictPageCache() {
     return namedFiles().stream().filter(RegularFile::evict).count() > 0;
@@ -138,7 +145,7 @@ public final class SimulatedDisk {
     }
   }
 
-  /** The space of deleted files that are still open. */
+  /** Returns the disk space used by files that are deleted but still open. */
   public long orphanedBytes() {
     return usedBytes - blocksOf(namedFiles());
   }
@@ -165,7 +172,7 @@ public final class SimulatedDisk {
     }
   }
 
-  /** Writes as much as fits, and fails if nothing does. */
+  /** Writes as many bytes as fit on the disk. Throws if no byte fits. */
   int write(RegularFile file, ByteBuffer from, long position) throws IOException {
     long before = inBlocks(file.size());
     long room = before + freeBytes() - position;

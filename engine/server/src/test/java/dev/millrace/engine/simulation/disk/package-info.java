@@ -1,4 +1,7 @@
-/** A simulated disk behind {@code java.nio.file}, on which the server's own file code runs. */
+/**
+ * A simulated disk. It implements the {@code java.nio.file} API, so the server's real file code
+ * runs on it.
+ */
 @NullMarked
 package dev.millrace.engine.simulation.disk;
 

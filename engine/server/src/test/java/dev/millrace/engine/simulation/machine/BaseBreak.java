@@ -7,14 +7,23 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Breaks the next connection that carries an announced base, at one byte of that transfer. */
+/**
+ * A fault that interrupts the next full sync. It breaks the connection at a chosen byte of the base
+ * snapshot's transfer.
+ */
 public final class BaseBreak {
-  /** Where in the transfer. */
+  /** The part of the snapshot transfer in which the connection breaks. */
   public enum Place {
-    /** In {@code +BASE}, or in the line with the length. */
+    /**
+     * In the {@code +BASE} line that announces the snapshot, or in the following line with the
+     * snapshot's length.
+     */
     HEADER,
     BODY,
-    /** In the RDB's checksum, or on a compressed link in the mark that releases the last frame. */
+    /**
+     * In the checksum at the end of the RDB. On a compressed link: in the EOF marker, which the
+     * replica needs before it uses the last frame.
+     */
     LAST_CHECKSUM
   }
 
@@ -37,10 +46,10 @@ public final class BaseBreak {
   private boolean isDone;
 
   /**
-   * Nothing is broken yet.
+   * Creates a fault that has not triggered yet.
    *
-   * @param fraction how far into that place, from 0 to 1
-   * @param broken called when it happens
+   * @param fraction the position of the break within {@code place}, from 0 to 1
+   * @param broken called when the connection breaks
    */
   public BaseBreak(Place place, double fraction, Runnable broken) {
     this.place = place;
@@ -52,7 +61,10 @@ public final class BaseBreak {
     return isDone;
   }
 
-  /** How many of these bytes arrive; if not all of them, the connection breaks there. */
+  /**
+   * Returns how many of the written bytes reach the peer. If that is fewer than all, the connection
+   * breaks after them.
+   */
   int passing(SimulatedSocket socket, ByteBuffer bytes) {
     Scan scan = scans.computeIfAbsent(socket, _ -> new Scan());
     for (int i = 0; i < bytes.remaining() && !isDone; i++) {
@@ -65,7 +77,7 @@ public final class BaseBreak {
     return bytes.remaining();
   }
 
-  /** Follows what one socket writes. */
+  /** Parses the output of one socket, to find the byte at which to break the connection. */
   private final class Scan {
     private final StringBuilder recent = new StringBuilder();
     private Stage stage = Stage.BEFORE;
@@ -99,12 +111,15 @@ public final class BaseBreak {
       };
     }
 
-    /** False if the header is to break, and this is its last byte. */
+    /**
+     * Handles the line with the snapshot's length, and computes how many more bytes may pass.
+     * Returns false if the connection must break now, at the end of the header.
+     */
     private boolean beginBase(String header) {
       enter(Stage.BASE);
       if (header.startsWith(MARKED)) {
         mark = header.substring(MARKED.length(), MARKED.length() + CHECKSUM_BYTES);
-        // The workload's values shrink to about half.
+        // The link is compressed, and the workload's values compress to about half their size.
         left = place == Place.BODY ? (long) (fraction * missingBytes / 2) : Long.MAX_VALUE;
       } else {
         long span = place == Place.BODY ? missingBytes : Math.min(missingBytes, CHECKSUM_BYTES);

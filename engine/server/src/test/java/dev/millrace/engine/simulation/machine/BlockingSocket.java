@@ -15,8 +15,11 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link Socket} on the simulated network, with the methods that {@code client} uses. */
-@SuppressWarnings("UnsynchronizedOverridesSynchronized") // one thread runs at a time
+/**
+ * A {@link Socket} on the simulated network. It implements only the methods that the {@code client}
+ * package uses.
+ */
+@SuppressWarnings("UnsynchronizedOverridesSynchronized") // only one simulated thread runs at a time
 final class BlockingSocket extends Socket {
   private final SimulatedNetwork network;
   private @Nullable SimulatedSocket connected;

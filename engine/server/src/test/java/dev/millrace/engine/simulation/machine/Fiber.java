@@ -7,16 +7,16 @@ final class Fiber {
   final Program program;
   final Thread thread;
 
-  /** The sequence number of this thread within its world, in creation order. */
+  /** The sequence number of this thread within its {@link World}, in creation order. */
   final int number;
 
-  /** Runs the thread until it stops. Null until the thread is started. */
+  /** Runs the thread until it next blocks, yields or ends. Null until the thread is started. */
   @Nullable Runnable continuation;
 
   State state = State.PARKED;
 
   enum State {
-    /** In the scheduler's list of threads that can run, or running. */
+    /** Running, or in the scheduler's list of threads that are ready to run. */
     RUNNABLE,
     /** Waiting for the JDK to start or unpark the thread. */
     PARKED,

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with an address and its own clocks. It runs one server at a time. */
+/** A simulated machine with an IP address and its own clocks. It runs one server at a time. */
 public final class Host {
   public static final int PORT = 6379;
 
@@ -44,7 +44,10 @@ public final class Host {
     return address;
   }
 
-  /** Starts a server on the file system of {@code directory}, and returns at once. */
+  /**
+   * Starts a server with {@code directory} as its data directory. Does not wait until the server is
+   * ready.
+   */
   public Node start(Path directory, String... directives) {
     if (node != null && node.isRunning()) {
       throw new IllegalStateException(name + " is running a server");
@@ -53,7 +56,7 @@ public final class Host {
     return node;
   }
 
-  /** Sets the stream bounds for servers started after this call. */
+  /** Sets the replication stream's buffer sizes and limits, for servers started after this call. */
   public void bounds(StreamBounds next) {
     bounds = next;
   }
@@ -84,7 +87,7 @@ public final class Host {
     return uptimeNanos + world.nanos();
   }
 
-  /** The sockets of the latest server. */
+  /** Returns the sockets of the most recently started server, or null if no server was started. */
   @Nullable SimulatedNetwork network() {
     return node == null ? null : node.network;
   }

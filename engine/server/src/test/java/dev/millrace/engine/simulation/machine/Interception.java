@@ -14,8 +14,8 @@ import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Attributes JVM-global activity (logging and memory mapping) to the simulated program that is
- * running.
+ * Intercepts logging and memory mapping, which are global to the JVM. Attributes each call to the
+ * simulated process that is currently running.
  */
 final class Interception extends TurboFilter implements Mappings.Observer, AutoCloseable {
   private final LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();
@@ -56,7 +56,8 @@ final class Interception extends TurboFilter implements Mappings.Observer, AutoC
   }
 
   /**
-   * Whether a logged exception indicates a bug. The server survives some bugs and only logs them.
+   * Returns whether a logged exception indicates a bug rather than an I/O error. The log must be
+   * checked because the server survives some bugs and only logs them.
    */
   private static boolean isDefect(@Nullable Throwable cause) {
     for (Throwable each = cause; each != null; each = each.getCause()) {

@@ -27,14 +27,23 @@ import java.util.ServiceLoader;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a real server, started and stopped as {@code MillraceServer} does it. */
+/**
+ * One simulated server process, from startup to exit. It runs the real server code, and starts and
+ * stops it as {@code MillraceServer} does.
+ */
 public final class Node {
   private static final int KILLED_BY_SIGTERM = 143;
 
-  /** Directives that pin machine-dependent defaults and allow connections from other hosts. */
+  /**
+   * Directives for every simulated server. They override machine-dependent defaults and allow
+   * connections from other hosts.
+   */
   private static final String DEFAULTS = "bind *\nprotected-mode no\nio-threads 1\n";
 
-  /** Constant, because the length of an INFO reply affects the schedule. */
+  /**
+   * Reports fixed memory figures. Real figures would change the length of INFO replies, and so make
+   * thread scheduling differ between runs.
+   */
   private static final ProcessMemory MEMORY =
       new ProcessMemory() {
         @Override
@@ -75,7 +84,7 @@ public final class Node {
     return !program.hasEnded();
   }
 
-  /** Empty while the server runs, and after {@link #crash}. */
+  /** Returns the exit status. It is empty while the server runs, and after {@link #crash}. */
   public OptionalInt exitStatus() {
     return exitStatus;
   }
@@ -86,7 +95,8 @@ public final class Node {
   }
 
   /**
-   * Empty before the server is constructed and after it has terminated, when its memory is freed.
+   * Returns the server, or empty if it is not constructed yet or has terminated. A terminated
+   * server must not be used, because its memory is freed.
    */
   public Optional<Server> server() {
     return Optional.ofNullable(server);

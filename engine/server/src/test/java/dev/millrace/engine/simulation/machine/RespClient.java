@@ -11,7 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/** A client that blocks in virtual time. Each character of a string is one byte. */
+/**
+ * A RESP client for simulated servers. Its calls block in simulated time. Strings are encoded with
+ * one byte per character.
+ */
 public final class RespClient implements AutoCloseable {
 
   private final BlockingSocket socket;

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The network between two hosts, in both directions. */
+/** The simulated network link between two hosts. Its settings apply to both directions. */
 public final class Route {
   private static final long SECOND_NANOS = 1_000_000_000;
 
@@ -28,7 +28,10 @@ public final class Route {
     delayNanos = delay.toNanos();
   }
 
-  /** Limits each direction of each connection. {@link Long#MAX_VALUE} means no limit. */
+  /**
+   * Limits the bandwidth, separately for each connection and direction. {@link Long#MAX_VALUE}
+   * means no limit.
+   */
   public void bandwidth(long limitBytesPerSecond) {
     bytesPerSecond = limitBytesPerSecond;
     if (limitBytesPerSecond == Long.MAX_VALUE) {
@@ -60,12 +63,15 @@ public final class Route {
     List.copyOf(sockets).forEach(SimulatedSocket::reset);
   }
 
-  /** Sets the fault that breaks a connection during a base transfer; null disables it. */
+  /** Sets the fault that breaks a connection during a full sync. Null removes the fault. */
   public void baseBreak(@Nullable BaseBreak next) {
     baseBreak = next;
   }
 
-  /** How many of the bytes that a socket writes arrive before its connection breaks. */
+  /**
+   * Returns how many of the written bytes reach the peer. That is all of them, unless a {@link
+   * BaseBreak} breaks the connection.
+   */
   int passing(SimulatedSocket socket, ByteBuffer bytes) {
     return baseBreak == null ? bytes.remaining() : baseBreak.passing(socket, bytes);
   }

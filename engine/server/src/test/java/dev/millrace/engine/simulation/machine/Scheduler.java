@@ -12,12 +12,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one thread at a time, chosen by the seed, until that thread blocks or is preempted. Virtual
- * time advances a little with each clock read, and jumps to the next timer when no thread can run.
+ * A deterministic thread scheduler. It picks one thread at random, using the seed, and runs that
+ * thread until it blocks or is preempted. Virtual time advances a little with each clock read, and
+ * jumps to the next timer when no thread can run.
  *
- * <p>The JDK wakes a thread that waits for a monitor from a real thread, at a moment that no seed
- * controls. Such wake-ups are ignored. Instead, the thread tries its monitor again whenever another
- * thread of its program has run.
+ * <p>Monitors need special handling. The JDK uses a real thread to wake threads that are blocked on
+ * a monitor, so the timing is not deterministic. This scheduler ignores those wake-ups. Instead, a
+ * blocked thread retries its monitor whenever another thread of the same process has run.
  */
 final class Scheduler {
   private static final long TICK_NANOS = 1_000;
@@ -42,7 +43,10 @@ final class Scheduler {
   private final AtomicLong steps = new AtomicLong();
   private volatile @Nullable Throwable failure;
 
-  /** An action at a virtual time. It runs on no simulated thread, so it must not block. */
+  /**
+   * An action scheduled for a virtual time. The scheduler itself runs the action, outside any
+   * simulated thread, so the action must not block.
+   */
   static final class Timer {
     private final long dueNanos;
     private final long number;
@@ -80,7 +84,7 @@ final class Scheduler {
     return steps.get();
   }
 
-  /** The first failure, which ends the run. */
+  /** Returns the first failure, or null if there was none. A failure ends the simulation. */
   @Nullable Throwable failure() {
     return failure;
   }
@@ -91,7 +95,7 @@ final class Scheduler {
     }
   }
 
-  /** The running simulated thread, or null in a timer. */
+  /** Returns the running simulated thread, or null while a timer action runs. */
   @Nullable Fiber running() {
     return current;
   }
@@ -121,7 +125,10 @@ final class Scheduler {
     return timer;
   }
 
-  /** Accounts for the work around a clock read, and sometimes preempts the calling thread. */
+  /**
+   * Advances virtual time slightly to simulate CPU work, and sometimes preempts the calling thread.
+   * Called on every clock read.
+   */
   void tick() {
     nowNanos += TICK_NANOS;
     if (current != null && random.nextInt(clockReadsPerPreemption) == 0) {
@@ -129,13 +136,19 @@ final class Scheduler {
     }
   }
 
-  /** Lets other threads run, sometimes for milliseconds, as a busy kernel does. */
+  /**
+   * Yields to other threads. Sometimes the caller stays descheduled for milliseconds, as on a busy
+   * machine.
+   */
   void yieldCore() {
     boolean isDescheduled = random.nextInt(YIELDS_PER_DESCHEDULING * clockReadsPerPreemption) == 0;
     sleep(isDescheduled ? random.nextLong(DESCHEDULED_NANOS_MAX) : TICK_NANOS);
   }
 
-  /** Waits like a system call: not interruptibly, and without using the thread's park permit. */
+  /**
+   * Blocks the calling thread for the given virtual time. Like a system call, it ignores interrupts
+   * and does not consume the thread's park permit.
+   */
   void sleep(long nanos) {
     long endNanos = nowNanos + nanos;
     do {
@@ -153,8 +166,8 @@ final class Scheduler {
     Thread.yield();
     timer.cancel();
     if (steps() == before) {
-      // Native frames, such as Lua's, pin a thread to the carrier, so no other thread can run
-      // meanwhile.
+      // The yield had no effect, because native frames (such as Lua's) pin this virtual thread to
+      // its carrier. No other thread can run, so just advance the time.
       fiber.state = State.RUNNABLE;
       nowNanos += Math.min(nanos, DESCHEDULED_NANOS_MAX);
     }
@@ -201,7 +214,8 @@ final class Scheduler {
     if (runnable.isEmpty()) {
       return false;
     }
-    // A thread pool wakes its threads in the order of their identity hashes.
+    // Sort for determinism. A thread pool wakes its threads in identity hash order, which differs
+    // between runs.
     runnable.sort(Comparator.comparingInt(each -> each.number));
     Fiber fiber = runnable.remove(random.nextInt(runnable.size()));
     if (!fiber.program.hasEnded()) {
@@ -247,8 +261,8 @@ final class Scheduler {
   }
 
   /**
-   * Whether the thread is blocked on a JDK-internal monitor, such as the cleaner's, which a real
-   * thread holds only briefly.
+   * Returns whether the thread is blocked on a JDK-internal monitor, such as the Cleaner's. Threads
+   * outside the simulation hold such monitors, but only briefly.
    */
   private static boolean isInJdk(Thread thread) {
     StackTraceElement top = thread.getStackTrace()[0];
@@ -267,7 +281,7 @@ final class Scheduler {
     }
   }
 
-  /** Returns an error with the stack of a thread. */
+  /** Creates an error that carries the given thread's stack trace. */
   static AssertionError errorAt(Fiber fiber, String problem) {
     AssertionError error = new AssertionError("thread " + fiber + " " + problem);
     error.setStackTrace(fiber.thread.getStackTrace());

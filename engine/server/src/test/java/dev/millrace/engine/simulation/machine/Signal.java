@@ -25,7 +25,9 @@ public final class Signal {
     scheduler.yieldCore();
   }
 
-  /** Returns whether the condition held before the timeout. */
+  /**
+   * Blocks until the condition holds or the timeout expires. Returns whether the condition holds.
+   */
   public boolean await(BooleanSupplier condition, long nanos) {
     long endNanos = scheduler.nanos() + nanos;
     while (!condition.getAsBoolean()) {

@@ -11,14 +11,15 @@ import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 
 /**
- * Runs a test method in a {@link World}, where it can start {@link SimulatedServer}s. It must wait
- * only in virtual time. {@code -Dmillrace.seed} gives it another schedule.
+ * Runs a test method in a simulated {@link World}, where it can start {@link SimulatedServer}s. The
+ * test must wait only in virtual time. Set {@code -Dmillrace.seed} to get a different thread
+ * schedule.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(Simulated.InWorld.class)
 public @interface Simulated {
-  /** Moves the method to a simulated thread. */
+  /** The JUnit extension that runs the test method on a simulated thread. */
   final class InWorld implements InvocationInterceptor {
     @Override
     public void interceptTestMethod(

@@ -18,8 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's clocks, randomness and threads. Timed waits are implemented as untimed waits that a
- * timer interrupts.
+ * Provides the clocks, randomness and threads of a simulated server. A timed wait is implemented as
+ * an untimed wait plus a timer that interrupts it.
  */
 final class SimulatedEnvironment implements Environment {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -74,7 +74,7 @@ final class SimulatedEnvironment implements Environment {
     return new ThreadPoolExecutor(threads, threads, 0, TimeUnit.SECONDS, waiting, factory);
   }
 
-  /** One core, so that no thread spins. */
+  /** Reports a single core, so that the server never busy-polls. */
   @Override
   public int cores() {
     return 1;
@@ -142,7 +142,10 @@ final class SimulatedEnvironment implements Environment {
     within(nanos, monitor::wait);
   }
 
-  /** Returns whether the wait ended before the timeout. */
+  /**
+   * Runs a blocking call, and interrupts it after the timeout in virtual time. Returns whether the
+   * call finished in time.
+   */
   private <E extends Exception> boolean within(long nanos, Wait<E> wait)
       throws InterruptedException, E {
     Thread thread = Thread.currentThread();

@@ -23,14 +23,17 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The sockets of one program on a host. */
+/**
+ * The {@link Network} of one simulated process. It holds that process's sockets and listening
+ * ports.
+ */
 final class SimulatedNetwork implements Network {
   private static final int DESCRIPTORS = 1 << 16;
 
   private final World world;
   private final Host host;
 
-  /** Indexed by file descriptor. */
+  /** The process's sockets, indexed by file descriptor. */
   private final List<SimulatedSocket> sockets = new ArrayList<>();
 
   private final Map<Integer, Port> ports = new HashMap<>();

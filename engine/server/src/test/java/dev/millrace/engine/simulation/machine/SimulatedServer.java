@@ -41,14 +41,17 @@ public final class SimulatedServer implements Peer {
     directory = disk.mount().getPath(DIRECTORY);
   }
 
-  /** Returns when the server is ready. Each directive is a line of a configuration file. */
+  /**
+   * Starts a server and waits until it is ready. Each directive is one line of a configuration
+   * file.
+   */
   public static SimulatedServer start(String... directives) {
     SimulatedServer server = new SimulatedServer(List.of(directives));
     server.restart();
     return server;
   }
 
-  /** Waits in virtual time, at most for a minute. */
+  /** Waits until the condition holds. Fails after one minute of virtual time. */
   public static void eventually(World.Condition condition) {
     try {
       World.current().await("the test's condition", PATIENCE, condition);

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One end of a TCP connection. No call blocks. */
+/** One end of a simulated TCP connection. All methods are non-blocking. */
 public final class SimulatedSocket {
   private static final int PACKET_BYTES_MAX = 16 << 10;
 
@@ -22,7 +22,7 @@ public final class SimulatedSocket {
     CLOSED
   }
 
-  /** Data in flight, or a connection close if {@code bytes} is null. */
+  /** A packet in flight. If {@code bytes} is null, the packet closes the connection. */
   private record Packet(long dueNanos, @Nullable ByteBuffer bytes) {}
 
   private final Scheduler scheduler;
@@ -35,7 +35,7 @@ public final class SimulatedSocket {
   private State state = State.OPEN;
   private long sendingUntilNanos;
 
-  /** Written here and not yet read by the peer. */
+  /** The number of bytes written to this socket that the peer has not read yet. */
   private int unreadBytes;
 
   SimulatedSocket(Scheduler scheduler, Route route, InetSocketAddress local) {
@@ -111,7 +111,10 @@ public final class SimulatedSocket {
     return into.position() - start;
   }
 
-  /** Returns the number of bytes accepted, which may be 0. */
+  /**
+   * Writes as much as fits in the socket buffer. Returns the number of bytes written, which may be
+   * 0.
+   */
   public int write(ByteBuffer from) throws SocketException {
     requireIntact();
     if (state == State.REFUSED) {
@@ -191,7 +194,8 @@ public final class SimulatedSocket {
           to.breakOutput();
         }
       } else if (to.isBroken()) {
-        // The write failure must not overtake data that the peer sent before closing.
+        // The peer has closed its end. Make writes fail only after all data that the peer sent has
+        // arrived.
         if (to.underWay.isEmpty()) {
           breakOutput();
         }

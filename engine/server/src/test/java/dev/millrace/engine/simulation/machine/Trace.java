@@ -13,7 +13,10 @@ public final class Trace {
 
   Trace() {}
 
-  /** Equal for two runs if each thread ran at the same virtual times. */
+  /**
+   * Returns a hash of the thread schedule. Two runs have the same hash if each thread ran at the
+   * same virtual times.
+   */
   public long digest() {
     return digest;
   }

@@ -52,7 +52,10 @@ final class VirtualThreads {
 
   private VirtualThreads() {}
 
-  /** Returns an unstarted thread whose continuation goes to {@code scheduler} when it can run. */
+  /**
+   * Creates an unstarted virtual thread. Whenever the thread can run, the JDK submits its
+   * continuation to {@code scheduler}.
+   */
   static Thread create(Executor scheduler, String name, Runnable task) {
     try {
       return (Thread) NEW.invoke(scheduler, name, 0, task);
@@ -61,7 +64,10 @@ final class VirtualThreads {
     }
   }
 
-  /** The numbers are the states in {@code java.lang.VirtualThread}. */
+  /**
+   * Returns why the thread has stopped running. The case labels are the state constants of {@code
+   * java.lang.VirtualThread}.
+   */
   static Stop stopOf(Thread thread) {
     return switch ((int) STATE.getVolatile(thread)) {
       case 7, 18 -> Stop.AWAITING_REAL_TIME;
@@ -72,7 +78,7 @@ final class VirtualThreads {
     };
   }
 
-  /** Lets the thread try its monitor again when it next runs. */
+  /** Makes a thread that is blocked on a monitor retry the monitor when it next runs. */
   static void unblock(Thread thread) {
     try {
       UNBLOCK.invoke(thread);
@@ -92,8 +98,9 @@ final class VirtualThreads {
   }
 
   /**
-   * Prevents a terminated thread from retaining its world. Such threads can stay reachable: the JVM
-   * keeps those discarded while blocked on a monitor, and checked memory keeps the owner of each
+   * Clears a terminated thread's references, so that its {@link World} can be garbage collected.
+   * The thread itself may stay reachable for two reasons. The JVM keeps threads that were discarded
+   * while blocked on a monitor. The off-heap memory checks also remember the thread that owns each
    * allocator.
    */
   static void detach(Thread thread) {

@@ -18,7 +18,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Hosts, the network between them and virtual time, for one seed. One world runs at a time. */
+/**
+ * One deterministic simulation, driven by a seed. It holds the hosts, the network between them and
+ * the virtual clock. Only one simulation runs at a time.
+ */
 public final class World {
   private static final int TRACE_LINES = 60;
   private static final int CONNECT_MILLIS = 10_000;
@@ -27,7 +30,10 @@ public final class World {
   private static final Duration VIRTUAL_TIME_MAX = Duration.ofHours(6);
   private static final long POLL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Runs on a simulated thread, so it may block. The run ends when it returns. */
+  /**
+   * The main task of a simulation. It runs on a simulated thread, so it may block. The simulation
+   * ends when the task returns.
+   */
   @FunctionalInterface
   public interface Scenario {
     void play(World world) throws Exception;
@@ -70,10 +76,10 @@ public final class World {
   }
 
   /**
-   * Plays a scenario.
+   * Runs a scenario with the given seed, and returns the trace.
    *
-   * @throws AssertionError with the end of the trace, if a task or a server's thread throws, or if
-   *     a server logs an unexpected exception as an error
+   * @throws AssertionError if a task or a server thread throws, or if a server logs an unexpected
+   *     exception as an error; the message includes the end of the trace
    */
   public static synchronized Trace run(long seed, Scenario scenario) {
     World world = new World(seed);
@@ -117,7 +123,10 @@ public final class World {
     }
   }
 
-  /** Waits for the run to finish, and fails it if a thread never releases the carrier. */
+  /**
+   * Waits for the simulation to finish. Fails the simulation if a simulated thread runs for too
+   * long without yielding.
+   */
   private void watch(Thread carrier) {
     try {
       for (long steps = 0; !carrier.join(REAL_TIME_PER_STEP_MAX); steps = scheduler.steps()) {
@@ -142,17 +151,17 @@ public final class World {
     return random;
   }
 
-  /** The virtual time since the start. */
+  /** Returns the virtual time since the simulation started, in nanoseconds. */
   public long nanos() {
     return scheduler.nanos();
   }
 
-  /** Blocks the calling scenario or server thread, like a system call. */
+  /** Blocks the calling simulated thread for the given virtual time, like a system call. */
   public void sleep(Duration duration) {
     scheduler.sleep(duration.toNanos());
   }
 
-  /** Starts a task. If it throws, the run fails. */
+  /** Starts a task on a new simulated thread. If the task throws, the simulation fails. */
   public Future<?> spawn(String name, Task task) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     scheduler
@@ -187,19 +196,19 @@ public final class World {
     trace.add(nanos(), line);
   }
 
-  /** Adds a host. The first has the address 10.0.0.1. */
+  /** Adds a host. Hosts get consecutive addresses, starting at 10.0.0.1. */
   public Host host(String name) {
     long uptimeNanos = seeds.nextLong(Duration.ofDays(100).toNanos());
     hosts.add(new Host(this, name, "10.0.0." + (hosts.size() + 1), uptimeNanos));
     return hosts.getLast();
   }
 
-  /** Adds a host whose name is the next letter. */
+  /** Adds a host with a generated name: "a" for the first host, "b" for the second, and so on. */
   Host host() {
     return host(Character.toString('a' + hosts.size()));
   }
 
-  /** The host from which {@link #connect} connects. */
+  /** Returns the host on which the clients created by {@link #connect} run. */
   public Host clients() {
     return clients;
   }
@@ -208,7 +217,7 @@ public final class World {
     return routes.computeIfAbsent(Set.copyOf(List.of(one, other)), _ -> new Route(scheduler));
   }
 
-  /** Throws if no server listens on the host. */
+  /** Connects a client to the server on the given host. Throws if no server listens there. */
   public RespClient connect(Host host) throws IOException {
     return new RespClient(socketTo(host), host.name());
   }

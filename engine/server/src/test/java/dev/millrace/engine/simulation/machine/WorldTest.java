@@ -109,7 +109,10 @@ class WorldTest {
         * Pages.PAGE_BYTES;
   }
 
-  /** A full sync, resyncs from the backlog and the AOF, a rollback and a failover. */
+  /**
+   * A scenario that covers a full sync, partial resyncs from the backlog and from the AOF, a
+   * rollback and a failover.
+   */
   private static void replicate(World world) {
     SimulatedServer a = SimulatedServer.start("repl-backlog-size 16kb");
     SimulatedServer b = SimulatedServer.start("repl-backlog-size 16kb");

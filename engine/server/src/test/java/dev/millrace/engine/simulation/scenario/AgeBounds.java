@@ -7,14 +7,16 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Checks that the age which a replica reports is never below the true age. Once a master has been
- * seen beyond an offset, data that ends there is at least as old as that sighting.
+ * Checks that a replica never underestimates the age of its data. If the master was already past
+ * the replica's offset at time T, then the replica's data has been out of date at least since T.
  */
 final class AgeBounds {
   private final World world;
   private final Coverage coverage;
 
-  /** For each replication ID, when its master was first seen at each offset. */
+  /**
+   * Maps a replication ID and an offset to the time at which the master first reported that offset.
+   */
   private final Map<String, TreeMap<Long, Long>> seenNanos = new HashMap<>();
 
   AgeBounds(World world, Coverage coverage) {

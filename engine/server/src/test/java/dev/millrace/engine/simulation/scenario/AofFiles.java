@@ -12,7 +12,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The AOF files actually on a member's disk, independent of what the server reports. */
+/**
+ * A listing of the AOF files on a simulated server's disk, independent of what the server reports.
+ */
 record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   private static final Pattern NAME = Pattern.compile("(base|stream)-(\\d+)\\..*");
 
@@ -45,7 +47,7 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
     return last == null ? 0 : last.getKey() + last.getValue().bytes();
   }
 
-  /** The offset of the first byte that is not fsynced. */
+  /** Returns the replication offset of the first byte that is not fsynced. */
   long syncedOffset() {
     return byOffset("stream").tailMap(newestBase()).entrySet().stream()
         .filter(segment -> segment.getValue().syncedBytes() < segment.getValue().bytes())
@@ -59,7 +61,10 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
     return bases.isEmpty() ? 0 : bases.lastKey();
   }
 
-  /** The manifest, and the files that it lists. */
+  /**
+   * Returns the contents of the AOF manifest and of every file that the manifest lists, by file
+   * name.
+   */
   Map<String, byte[]> contentsForRestart(Member member) {
     Map<String, byte[]> contents = new HashMap<>();
     String manifest =
@@ -72,7 +77,10 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
     return contents;
   }
 
-  /** Where the last whole unit of the last segment ends. */
+  /**
+   * Returns the replication offset after the last complete command or transaction in the newest
+   * segment.
+   */
   long lastUnitEnd(Member member) {
     long start = byOffset("stream").lastKey();
     return start
@@ -80,7 +88,9 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
             member.disk.read(Member.AOF_DIRECTORY, "stream-%020d.aof".formatted(start)));
   }
 
-  /** The total size of the segments and bases that are not needed for a restart. */
+  /**
+   * Returns the total size of the old segments and base snapshots, which a restart does not need.
+   */
   long spareBytes() {
     return Stream.of("stream", "base")
         .flatMap(kind -> byOffset(kind).headMap(newestBase()).values().stream())
@@ -88,7 +98,7 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
         .sum();
   }
 
-  /** The total size of the segments that are not needed for a restart. */
+  /** Returns the total size of the old segments, which a restart does not need. */
   long spareSegmentBytes() {
     return byOffset("stream").headMap(newestBase()).values().stream()
         .mapToLong(SimulatedDisk.Length::bytes)

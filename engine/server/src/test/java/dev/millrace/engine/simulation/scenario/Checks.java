@@ -1,6 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
-/** The checkers shared by the monitors of all members. */
+/** The correctness checkers of one simulation run. Every server's {@link Monitor} shares them. */
 record Checks(Model model, ResyncRules resyncs, AgeBounds ages, Coverage coverage) {
 
   Tally tally() {

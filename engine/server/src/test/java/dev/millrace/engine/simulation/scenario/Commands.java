@@ -3,9 +3,12 @@ package dev.millrace.engine.simulation.scenario;
 import java.util.stream.Stream;
 
 /**
- * The families of commands that clients send, one pipeline per line. {@code @x} is one of the keys
- * with the prefix x, and {@code @*} any key; {@code $v} is a value, {@code $m} a member, {@code $n}
- * a small number, {@code $t} a time to live in milliseconds, and {@code $d} a database.
+ * Templates for the commands that simulated clients send, grouped by family. Each line is one
+ * pipeline.
+ *
+ * <p>{@code @x} stands for a key with the prefix x, and {@code @*} for any key. {@code $v} is a
+ * value, {@code $m} a member, {@code $n} a small number, {@code $t} a TTL in milliseconds, and
+ * {@code $d} a database number.
  */
 enum Commands {
   STRINGS(

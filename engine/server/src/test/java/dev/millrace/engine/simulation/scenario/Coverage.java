@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 /** Records which server mechanisms a run has exercised. */
 final class Coverage {
   /**
-   * A mechanism and the text that detects it in a server log line, an INFO counter name or a fault
-   * report.
+   * A server mechanism that a run may exercise. Each has a marker text, which is matched against
+   * server log lines, INFO field names and reports of injected faults.
    */
   enum Mechanism {
     EXPIRY("expired_keys"),
@@ -42,8 +42,8 @@ final class Coverage {
     FREE_SPACE_LIMIT("loses its position at offset"),
     STALE_REPLICA("master_data_stale"),
     /**
-     * Not logged by the server. {@link AgeBounds} records it after checking a replica that is
-     * seconds behind.
+     * The reported data age of a replica that lags by seconds. The server logs nothing for this, so
+     * {@link AgeBounds} records it directly.
      */
     AGE_OF_OLD_DATA("no trace"),
     REPLACED_DATASET("keys that its full sync replaces"),
@@ -65,7 +65,7 @@ final class Coverage {
     this(new Tally());
   }
 
-  /** Counts the checks of the run in {@code tally}. */
+  /** Creates an empty coverage record, which counts the run's checks in {@code tally}. */
   Coverage(Tally tally) {
     this.tally = tally;
   }

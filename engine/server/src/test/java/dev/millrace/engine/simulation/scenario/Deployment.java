@@ -4,7 +4,10 @@ import dev.millrace.engine.simulation.machine.World;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A master and up to two replicas, as the operator has configured them. */
+/**
+ * The servers of a simulation: a master and up to two replicas, in the roles that the simulated
+ * {@link Operator} has configured.
+ */
 final class Deployment {
   private final List<Member> members = new ArrayList<>();
 
@@ -49,13 +52,13 @@ final class Deployment {
         .orElseThrow();
   }
 
-  /** Configures all others to follow {@code master}. */
+  /** Configures all other servers as replicas of {@code master}. */
   void lead(Member master) {
     members.forEach(
         member -> member.masterAddress(member.equals(master) ? null : master.address()));
   }
 
-  /** Whether one of the events has happened to any member. */
+  /** Returns whether any of the events has happened to any server since the given time. */
   boolean since(long nanos, Event... any) {
     return members.stream().anyMatch(member -> member.events.since(nanos, any));
   }

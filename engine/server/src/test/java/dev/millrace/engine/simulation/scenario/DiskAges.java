@@ -18,13 +18,19 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** Compares the age of one member's stream with what its disk has written and fsynced. */
+/**
+ * Checks that one server writes and fsyncs its replication stream to disk within the promised time
+ * limits.
+ */
 final class DiskAges {
 
   private static final long UNWRITTEN_NANOS_MAX = Duration.ofMillis(10).toNanos();
   private static final long UNSYNCED_NANOS_MAX = Duration.ofMillis(1200).toNanos();
 
-  /** Effects that only a client's write has. Expiry and eviction do not wait for the disk. */
+  /**
+   * Matches propagated commands that can only come from a client. It excludes deletions by expiry
+   * and eviction, which do not wait for the disk.
+   */
   private static final Pattern OF_CLIENT =
       Pattern.compile("\\*\\d+\r\n\\$\\d+\r\n(SET|MSET|RPUSH|HSET|SADD|ZADD|XADD)\r");
 
@@ -32,7 +38,10 @@ final class DiskAges {
   private final Member member;
   private final Tally tally;
 
-  /** Where the stream ended, by the time at which a round published that. */
+  /**
+   * The replication offset after each executor loop iteration, keyed by the time at which the
+   * iteration ended.
+   */
   private final TreeMap<Long, Long> ends = new TreeMap<>();
 
   private long lastRoundNanos;
@@ -44,7 +53,10 @@ final class DiskAges {
     this.tally = tally;
   }
 
-  /** The stream continues elsewhere. */
+  /**
+   * Forgets the recorded offsets. Called when the replication stream restarts at a different
+   * offset.
+   */
   void reset() {
     ends.clear();
     knownWritten = 0;
@@ -57,7 +69,10 @@ final class DiskAges {
     }
   }
 
-  /** The last offset up to this one at which a round ended, and so a unit; or 0. */
+  /**
+   * Rounds the offset down to the end of an executor loop iteration, which is never inside a
+   * command or transaction. Returns 0 if there is no such offset.
+   */
   long roundEndUpTo(long offset) {
     return ends.reversed().values().stream().filter(end -> end <= offset).findFirst().orElse(0L);
   }
@@ -67,9 +82,13 @@ final class DiskAges {
     return end == null ? 0 : end.getValue();
   }
 
-  /** However slow the disk is, no write runs while an older one has waited for 10 ms. */
+  /**
+   * Checks backpressure when a write runs: all writes older than 10 ms must already be in the AOF,
+   * however slow the disk is.
+   */
   void wrote(byte[] effect) {
-    // The executor admitted this write after its last round.
+    // Measure from the end of the previous executor loop iteration, because this write was admitted
+    // after that point.
     long due = endBefore(lastRoundNanos - UNWRITTEN_NANOS_MAX);
     String head = new String(effect, 0, Math.min(effect.length, 24), StandardCharsets.ISO_8859_1);
     if (due > knownWritten
@@ -86,7 +105,10 @@ final class DiskAges {
     }
   }
 
-  /** On a healthy disk, {@code everysec} and {@code always} leave nothing unsynced for long. */
+  /**
+   * Checks that {@code appendfsync everysec} and {@code always} fsync every write within 1.2 s, as
+   * long as the disk is healthy.
+   */
   void checkUnsynced() {
     if (member.settings.is("appendfsync", "no") || member.settings.is("appendonly", "no")) {
       return;

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** The random choices of one task. */
+/** A source of random choices for one simulated task. */
 record Draw(SplittableRandom random) {
   Draw split() {
     return new Draw(random.split());
@@ -14,12 +14,12 @@ record Draw(SplittableRandom random) {
     return random.nextInt(cases) == 0;
   }
 
-  /** From {@code least} to {@code most}, both included. */
+  /** Returns a uniformly distributed integer from {@code least} to {@code most}, inclusive. */
   int between(int least, int most) {
     return random.nextInt(least, most + 1);
   }
 
-  /** A log-uniform value from {@code least} to {@code most}, inclusive. */
+  /** Returns a log-uniformly distributed integer from {@code least} to {@code most}, inclusive. */
   int scale(int least, int most) {
     return (int) Math.round(least * StrictMath.pow((double) most / least, random.nextDouble()));
   }
@@ -37,8 +37,8 @@ record Draw(SplittableRandom random) {
   }
 
   /**
-   * Returns a random non-empty subset. Swarm testing: a run that omits most features exercises the
-   * rest more deeply.
+   * Returns a random non-empty subset. This is used for swarm testing: a run that omits most
+   * features exercises the remaining features more deeply.
    */
   <T> List<T> someOf(List<T> all) {
     int cases = between(2, 3);

@@ -18,13 +18,16 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** The checks after the faults have ended. */
+/**
+ * The final phase of a simulation run, which checks that the servers recover once fault injection
+ * has stopped.
+ */
 record Ending(World world, Deployment deployment, Draw draw) {
   static final Duration BOUND = Duration.ofSeconds(30);
 
   /**
-   * Restarts a delayed replica after an I/O error, as the manual prescribes, and removes apply
-   * delays and memory limits.
+   * Does the manual steps that the servers need to recover. Restarts any delayed replica that had
+   * an I/O error, as the docs require, and removes apply delays and memory limits.
    */
   void assist(Operator operator) {
     for (Member member : deployment.members()) {
@@ -33,7 +36,7 @@ record Ending(World world, Deployment deployment, Draw draw) {
         member.kill();
       }
       if (member.settings.isDelayed()) {
-        // A crash during a promotion leaves its APPLY UNTIL limit in place.
+        // Clear any APPLY UNTIL offset, which a crash during a promotion may have left behind.
         member.call("MILLRACE", "APPLY", "RESUME");
         member.settings.set(Settings.DELAY, "0");
         operator.apply(member, Settings.DELAY);
@@ -57,8 +60,8 @@ record Ending(World world, Deployment deployment, Draw draw) {
   }
 
   /**
-   * Verifies, with clients stopped, that all members converge and clean up, and that a restart
-   * loads the same data.
+   * Checks that all servers converge on the same data and delete their leftover files. Then checks
+   * that a restart loads the same data. The clients must have stopped.
    */
   void verify() {
     Member master = deployment.master();
@@ -73,7 +76,7 @@ record Ending(World world, Deployment deployment, Draw draw) {
     if (deployment.since(0, LOCAL_WRITE)) {
       await("the local writes are deleted", () -> flushLocalWrites(master));
     }
-    // The pause stops expiry too.
+    // Freeze the dataset. CLIENT PAUSE also stops key expiry.
     master.insist("CLIENT", "PAUSE", "3600000", "WRITE");
     String digest = digestOf(master);
     Info last = master.info().orElseThrow();

@@ -1,6 +1,9 @@
 package dev.millrace.engine.simulation.scenario;
 
-/** An event that affects a member, either instantaneous or with a duration. */
+/**
+ * A fault or state change that affects a simulated server. Some events are instantaneous, and
+ * others last for a while.
+ */
 enum Event {
   SLOW_DISK,
   /** A disk operation does not return for a second or more. */
@@ -8,14 +11,19 @@ enum Event {
   BRIEFLY_HUNG_DISK,
   /** Another program has taken most or all of the free space. */
   TIGHT_DISK,
-  /** Operations fail with EIO, or no file can be opened. */
+  /** Disk operations fail with EIO, or the server has run out of file descriptors. */
   FAILING_DISK,
-  /** A file is removed, or gets a corrupt sector. */
+  /** An AOF file is removed or corrupted. A corruption also records {@link #CORRUPTION}. */
   REMOVAL,
   CORRUPTION,
-  /** Lasts from a removal until the server has had the time to repair its AOF. */
+  /**
+   * An AOF file was removed or corrupted, and the server has not had time to repair the AOF yet.
+   */
   FILE_REMOVED,
-  /** Lasts from {@code appendonly no} until an AOF is complete again. */
+  /**
+   * The server has no complete AOF. This lasts from {@code appendonly no} until a new AOF is fully
+   * written.
+   */
   NO_AOF,
   /** The server is configured with {@code maxmemory} and an {@code allkeys} policy. */
   EVICTS_ANY_KEY,
@@ -25,13 +33,13 @@ enum Event {
   PAUSE,
   RECONFIGURATION,
   ROLE_CHANGE,
-  /** A role change without {@code FAILOVER}, after which histories may diverge. */
+  /** A role change without {@code FAILOVER}, after which the servers' data may diverge. */
   FORCED_PROMOTION,
   /** A client has written to a replica. */
   LOCAL_WRITE,
   /** The dataset is being loaded, or does not correspond to any replication offset. */
   UNSETTLED,
-  /** The whole AOF was replaced by a new base written from memory. */
+  /** The server has replaced its whole AOF with a new snapshot of its in-memory dataset. */
   RENEWAL,
   /** The server reports that it cannot write its AOF. */
   AOF_ERROR,
@@ -41,10 +49,10 @@ enum Event {
   /** SHUTDOWN FORCE or SHUTDOWN NOSAVE. */
   UNSAVED_SHUTDOWN,
   FORCED_SHUTDOWN,
-  /** Lasts from the end of a process until the next one has loaded its data. */
+  /** The server is down. This lasts from its exit until it has restarted and loaded its data. */
   DOWN,
-  /** The next process may lack a part of the stream that replicas have received. */
+  /** After a restart, the server may lack recent writes that its replicas have already received. */
   LOST_TAIL,
-  /** The next process may lack its data or its replication IDs. */
+  /** After a restart, the server may lack its data or its replication IDs. */
   LOST_HISTORY
 }

@@ -6,7 +6,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** When each kind of event last happened to one member. */
+/** Records when each kind of {@link Event} last happened to one server. */
 final class Events {
   private static final long ONGOING = Long.MAX_VALUE;
 

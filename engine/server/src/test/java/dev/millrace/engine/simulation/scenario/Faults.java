@@ -30,7 +30,10 @@ import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 
-/** Injects disk, link, process and clock faults. Each fault ends before its method returns. */
+/**
+ * Injects faults into disks, network links, processes and clocks. Each method injects one fault and
+ * returns when that fault is over.
+ */
 final class Faults {
   private static final int MB = 1 << 20;
   private static final int BURST_BYTES = MB / 4;
@@ -130,8 +133,8 @@ final class Faults {
   }
 
   /**
-   * Cuts power during writes, because a randomly timed power cut rarely hits unsynced large values
-   * or transactions.
+   * Sends transactions with large values, and cuts the power while they are being written. A
+   * randomly timed power failure would rarely hit that moment.
    */
   private void crashDuringWrites() {
     Member master = deployment.master();
@@ -160,7 +163,10 @@ final class Faults {
     }
   }
 
-  /** Crashes between two disk operations, a point that a randomly timed crash rarely hits. */
+  /**
+   * Crashes a server between two consecutive disk operations. A randomly timed crash would rarely
+   * hit that moment.
+   */
   private void crashAtDiskOperation() {
     Member member = victim();
     Device device = member.disk.device();
@@ -182,7 +188,10 @@ final class Faults {
     }
   }
 
-  /** Fills the disk to near the server's free-space thresholds, which range from 1 to 16 MB. */
+  /**
+   * Fills the disk until the free space is near one of the server's low-space thresholds, which
+   * range from 1 to 16 MB.
+   */
   private void fillDisk() {
     Member member = victim();
     int freeBytes =
@@ -214,9 +223,12 @@ final class Faults {
   }
 
   /**
-   * Simulates bit rot while the server is down, or an overwrite by another program while it runs.
-   * Two cases are excluded: a running server may take hours to detect bit rot, and need not detect
-   * an overwrite in a segment that it is sending.
+   * Corrupts an AOF file. On a stopped server this simulates bit rot, and on a running server an
+   * overwrite by another program.
+   *
+   * <p>Bit rot on a running server is excluded, because detecting it may take hours. Overwriting a
+   * segment that may be in transfer to a replica is also excluded, because the server need not
+   * detect that.
    */
   private void corruptFile() {
     Member member = victim();
@@ -270,8 +282,8 @@ final class Faults {
   }
 
   /**
-   * Stalls a link for less than the replication timeout, while writing more than the backlog and
-   * socket buffers hold.
+   * Makes a replica fall out of the backlog. Stalls its link for less than the replication timeout,
+   * and meanwhile writes more than the backlog and socket buffers hold.
    */
   private void outrunReplica() {
     onLink((replica, route) -> {
@@ -293,7 +305,7 @@ final class Faults {
   }
 
   private void writeBurst() {
-    // Incompressible data, so that a compressed link falls behind too.
+    // Use incompressible data, so that a replica on a compressed link falls behind too.
     byte[] value = new byte[BURST_BYTES / BURST_WRITES];
     for (int i = 0; i < BURST_WRITES && pacer.goesOn(); i++) {
       draw.random().nextBytes(value);
@@ -367,8 +379,8 @@ final class Faults {
   }
 
   /**
-   * Backward jumps are limited to seconds, because pauses and timeouts use the wall clock, as in
-   * Redis.
+   * Steps a server's wall clock forwards or backwards. Backward steps are limited to a few seconds,
+   * because they prolong pauses and timeouts, which use the wall clock as in Redis.
    */
   private void jumpClock() {
     Member member = victim();

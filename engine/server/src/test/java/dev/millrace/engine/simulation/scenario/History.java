@@ -6,18 +6,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effects that a master produced under one replication ID, recorded as they enter the stream.
- * They define the expected dataset at every offset, even if the stream is later lost or corrupted.
+ * Records the commands that a master propagated under one replication ID. The record defines the
+ * expected dataset at every offset, even if the server later loses or corrupts its replication
+ * stream.
  */
 final class History {
 
   /**
-   * One command.
+   * One propagated command.
    *
-   * @param end the offset after it
-   * @param isOpen whether a transaction is open after it
+   * @param end the replication offset after the command
+   * @param isOpen whether a transaction is still open after the command
    */
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  @SuppressWarnings("ArrayRecordComponent") // Array contents are never compared.
   record Effect(long end, int database, byte[] bytes, boolean isOpen) {}
 
   private final List<Effect> effects = new ArrayList<>();
@@ -25,25 +26,37 @@ final class History {
   private long start;
   private @Nullable List<List<byte[]>> firstKeys;
 
-  /** Continues {@code parent} at {@code start}; without a parent it needs {@link #beginsWith}. */
+  /**
+   * Creates a history that continues {@code parent} from offset {@code start}. If there is no
+   * parent, call {@link #beginsWith} to set the initial dataset.
+   */
   History(@Nullable History parent, long start) {
     this.parent = parent;
     this.start = start;
   }
 
-  /** Whether the dataset is known from some offset on. */
+  /**
+   * Returns whether the initial dataset is known, either from a parent history or from {@link
+   * #beginsWith}.
+   */
   boolean isRooted() {
     return parent != null || firstKeys != null;
   }
 
-  /** Sets an initial dataset that did not come from a stream, as the commands that recreate it. */
+  /**
+   * Sets the initial dataset of a history that has no parent. The dataset is given as the commands
+   * that recreate it.
+   */
   void beginsWith(long offset, List<List<byte[]>> commands) {
     start = offset;
     firstKeys = commands;
     effects.clear();
   }
 
-  /** The history that wrote the stream up to the offset; null if the dataset there is unknown. */
+  /**
+   * Returns the history that covers the offset: this history or one of its ancestors. Returns null
+   * if the dataset at that offset is unknown.
+   */
   @Nullable History at(long offset) {
     if (parent != null && offset <= start) {
       return parent.at(offset);
@@ -60,7 +73,7 @@ final class History {
             end, database, bytes, name.equals("MULTI") || (wasOpen && !name.equals("EXEC"))));
   }
 
-  /** Whether the offset is at a unit boundary, outside any command or transaction. */
+  /** Returns whether the offset lies between two commands and outside any transaction. */
   boolean isBetweenUnits(long offset) {
     boolean isOpen = false;
     for (Effect effect : effects) {
@@ -72,7 +85,7 @@ final class History {
     return !isOpen;
   }
 
-  /** Builds the state at {@code offset} in an empty dataset. */
+  /** Fills an empty dataset with the data expected at {@code offset}. */
   void build(Reference dataset, long offset) {
     if (parent != null) {
       Objects.requireNonNull(parent.at(start)).build(dataset, start);
@@ -82,7 +95,7 @@ final class History {
     advance(dataset, start, offset);
   }
 
-  /** Applies the effects between offsets {@code from} and {@code to}. */
+  /** Applies the recorded commands between offsets {@code from} and {@code to}. */
   void advance(Reference dataset, long from, long to) {
     int selected = -1;
     for (Effect effect : effects) {

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** A reply to INFO. */
+/** A parsed INFO reply. */
 record Info(Map<String, String> fields) {
   static final String[] COMMAND = {"INFO", "persistence", "replication", "memory", "stats"};
 
@@ -50,12 +50,18 @@ record Info(Map<String, String> fields) {
     return number("master_repl_offset");
   }
 
-  /** Less than {@link #offset} on a delayed replica. */
+  /**
+   * Returns the offset up to which writes have been applied. On a delayed replica it may be less
+   * than {@link #offset}.
+   */
   long datasetOffset() {
     return fields.containsKey("repl_applied_offset") ? number("repl_applied_offset") : offset();
   }
 
-  /** Whether the dataset corresponds to {@link #offset} and the AOF is not being replaced. */
+  /**
+   * Returns whether no load, full sync or rollback is in progress. Only then does the dataset match
+   * {@link #offset} and the AOF stay in place.
+   */
   boolean isSettled() {
     return is("loading", "0")
         && !is("master_sync_in_progress", "1")

@@ -34,7 +34,10 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with a disk and a server, which is restarted whenever it terminates. */
+/**
+ * One server of a simulated deployment, with its own host and disk. The server is restarted
+ * whenever it exits.
+ */
 final class Member {
   static final String PORT = Integer.toString(Host.PORT);
   static final String AOF_DIRECTORY = "/data/appendonlydir";
@@ -45,15 +48,21 @@ final class Member {
   private static final long DISK_BYTES = 1L << 30;
   private static final Duration POLL = Duration.ofMillis(50);
 
-  /** A lost ledger is written again after 10 s. */
+  /**
+   * The time allowed for the server to rewrite lost AOF metadata (the ledger). The server retries
+   * after 10 s.
+   */
   private static final Duration LEDGER_RETRY = Duration.ofSeconds(12);
 
-  /** Time allowed for the ledger to record a startup, which the server does not wait for. */
+  /**
+   * The time allowed for the server to record a startup in its AOF metadata (the ledger). The
+   * server writes that record asynchronously.
+   */
   private static final Duration LEDGER_START = Duration.ofMillis(100);
 
   /**
-   * How a process terminated. POWER_CUT and WIPE can also be reported after one of the other
-   * values.
+   * How a server process ended. POWER_CUT and WIPE may also be reported for a process that had
+   * already ended.
    */
   enum End {
     CLEAN_EXIT,
@@ -101,7 +110,10 @@ final class Member {
     wipe();
   }
 
-  /** Must be called after each change to the settings. */
+  /**
+   * Records the events that the current settings imply. Must be called after each change to the
+   * settings.
+   */
   void noteSettings() {
     if (settings.is("appendonly", "no")) {
       events.begin(NO_AOF);
@@ -210,8 +222,8 @@ final class Member {
     if (startedAfterCleanExit
         && process.exitStatus().orElse(1) != 0
         && world.nanos() - startedNanos < LEDGER_START.toNanos()) {
-      // The ledger may not have recorded this startup yet, and would then still end with the
-      // previous clean exit.
+      // The AOF's metadata (the ledger) may not have recorded this startup yet. Its last record
+      // would then still be the previous clean exit.
       events.mark(LOST_HISTORY);
     }
     if (events.within(Duration.ofSeconds(2), HUNG_DISK, SLOW_DISK)) {
@@ -221,7 +233,7 @@ final class Member {
     if (end == End.CLEAN_EXIT
         && hadBeenReady()
         && !events.since(startedNanos, FORCED_SHUTDOWN, NO_AOF)) {
-      // Status 0 promises that the AOF was repaired.
+      // Exit status 0 guarantees that the server has repaired its AOF.
       events.end(FILE_REMOVED);
     }
     endListeners.forEach(listener -> listener.accept(end));
@@ -248,8 +260,8 @@ final class Member {
     } else if (events.since(startedNanos, FILE_REMOVED)) {
       wipe();
     } else {
-      // A full volume excuses a failed startup only if the AOF still has to be created or its
-      // replacement completed.
+      // Startup may fail on a full disk only if the server still has to create its AOF, or to
+      // finish replacing it.
       boolean isNew =
           hasLogged("dump.rdb") || !startedWithAof || AofFiles.of(this).isBeingReplaced();
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
@@ -284,15 +296,15 @@ final class Member {
 
   private void lostUnsyncedData() {
     if (startedAfterCleanExit) {
-      // The ledger may revert to the last clean exit, losing the replication ID of the later
-      // writes.
+      // The AOF's metadata (the ledger) may revert to its state at the last clean exit. That loses
+      // the replication ID used since then.
       events.mark(LOST_HISTORY);
     }
     events.mark(LOST_TAIL);
     endListeners.forEach(listener -> listener.accept(End.POWER_CUT));
   }
 
-  /** Replaces the volume by an empty one. */
+  /** Kills the server and erases its data directory. */
   void wipe() {
     kill();
     trace("gets an empty directory");
@@ -316,8 +328,8 @@ final class Member {
   }
 
   /**
-   * Retries a command until it succeeds or the server restarts. The configuration file already
-   * contains the same change.
+   * Retries a configuration command until it succeeds or the server restarts. A restart has the
+   * same effect, because the configuration file already contains the change.
    */
   void insist(String... command) {
     insist(() -> {}, command);

@@ -14,15 +14,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The expected dataset at every offset of every history. Observations are checked against it after
- * the run, so that each history is replayed only once.
+ * A reference model that knows the expected dataset for every replication ID and offset.
+ * Observations of the servers are collected during the run and checked afterwards, so that each
+ * {@link History} is replayed only once.
  */
 final class Model {
 
-  /** The database in which clients write to replicas. */
+  /** The database number reserved for clients' direct writes to replicas. */
   static final int LOCAL_DATABASE = 5;
 
-  /** Compares an observation with the model's dataset. */
+  /** A deferred check that compares something observed on a server with the expected dataset. */
   interface Claim {
     /**
      * Returns a description of the mismatch, or an empty string. {@code scratch} may be modified
@@ -64,7 +65,10 @@ final class Model {
     this.tally = tally;
   }
 
-  /** Returns the history for a server's own replication ID, creating it if the ID is new. */
+  /**
+   * Returns the {@link History} of a master's current replication ID. Creates the history if the ID
+   * is new.
+   */
   History own(ReplicationHistory ids, long offset) {
     return histories.computeIfAbsent(
         ids.id().hex(), _ -> new History(parentOf(ids, offset), offset));

@@ -31,8 +31,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Polls one member as a monitoring system would, and compares what it reports with its disk and its
- * limits.
+ * Polls one server as a monitoring system would. Checks the server's INFO fields against the actual
+ * files on its disk and against its configured limits.
  */
 final class Monitor {
   private static final Duration PERIOD = Duration.ofMillis(400);
@@ -48,7 +48,9 @@ final class Monitor {
   private final DiskAges diskAges;
   private final Reads reads;
 
-  /** The start time of each condition that is only allowed temporarily. */
+  /**
+   * For each bad condition that currently holds, the time at which it began. See {@link #forbid}.
+   */
   private final Map<String, Long> heldSinceNanos = new HashMap<>();
 
   private long lastOffset = -1;
@@ -126,8 +128,9 @@ final class Monitor {
   private void checkAof(Info info, long askedNanos) {
     AofFiles files = AofFiles.of(member);
     boolean hasAof = !member.events.since(askedNanos, NO_AOF, FILE_REMOVED);
-    // A full sync or rollback may have replaced a replica's files since the INFO reply. If a
-    // promotion interrupts the replacement, it lasts until the AOF is renewed.
+    // Skip the offset checks if the AOF may have been replaced since the INFO reply. On a replica,
+    // a full sync or rollback can do that. If a promotion interrupts the replacement, the files
+    // stay unreliable until the server has recreated its AOF.
     boolean isRenewing =
         member.events.since(askedNanos, RENEWAL)
             || (info.is("aof_rewrite_in_progress", "1")
@@ -182,7 +185,7 @@ final class Monitor {
         : !info.isMaster() && member.events.isOngoing(UNSETTLED) ? "it waits for a full sync" : "";
   }
 
-  /** A master that is beyond {@code maxmemory} must evict, or else refuse writes. */
+  /** Checks that a master above {@code maxmemory} either evicts keys or refuses writes. */
   private void checkMemory(Info info, RespClient client) throws IOException {
     boolean isExcessive =
         isBeyondMaxmemory(info)
@@ -227,7 +230,9 @@ final class Monitor {
     forbid("cannot establish its link", 8, judges && !info.isLinkUp());
   }
 
-  /** Fails the run if the condition holds at every poll for {@code seconds}. */
+  /**
+   * Fails the simulation if the condition has held at every poll for the given number of seconds.
+   */
   private void forbid(String condition, int seconds, boolean holds) {
     if (!holds) {
       heldSinceNanos.remove(condition);

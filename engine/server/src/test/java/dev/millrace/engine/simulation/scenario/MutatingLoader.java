@@ -28,7 +28,8 @@ final class MutatingLoader extends ClassLoader {
   @Override
   protected synchronized Class<?> loadClass(String name, boolean resolve)
       throws ClassNotFoundException {
-    // A native library can be bound to only one class loader, which must be zstd-jni's.
+    // Do not copy ZstdLibrary. A native library can be bound to only one class loader, which must
+    // be the loader of zstd-jni.
     if (!name.startsWith("dev.millrace.") || name.startsWith(ZstdLibrary.class.getName())) {
       return super.loadClass(name, resolve);
     }

@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** An operator who sends commands at any moment, and keeps the configuration files up to date. */
+/**
+ * A simulated administrator, who sends admin commands at random times and keeps the configuration
+ * files up to date.
+ */
 final class Operator {
   private static final Duration POLL = Duration.ofMillis(50);
 
@@ -37,7 +40,10 @@ final class Operator {
     this.draw = draw;
   }
 
-  /** Groups of actions, as in {@link Faults#groups}. */
+  /**
+   * Returns the operator's actions in groups. As in {@link Faults#groups}, actions within a group
+   * run sequentially, and different groups run concurrently.
+   */
   List<List<Runnable>> groups() {
     return List.of(
         List.of(
@@ -60,7 +66,10 @@ final class Operator {
     member.call(command);
   }
 
-  /** Makes a replica writable for one write. A former master may still have other clients. */
+  /**
+   * Makes a replica writable just long enough for one direct write. Skips former masters, whose
+   * remaining clients could also write meanwhile.
+   */
   private void writeLocally(Member member) {
     if (member.masterAddress() == null || member.events.since(member.startedNanos(), ROLE_CHANGE)) {
       return;
@@ -196,7 +205,10 @@ final class Operator {
     }
   }
 
-  /** A delayed replica is promoted either at its applied offset or after catching up. */
+  /**
+   * Promotes a server with REPLICAOF NO ONE. A delayed replica is first told either to stop at its
+   * applied offset or to catch up.
+   */
   private void promote(Member member) {
     member.insist(
         () -> {

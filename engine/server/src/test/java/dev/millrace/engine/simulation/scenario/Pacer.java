@@ -4,23 +4,25 @@ import dev.millrace.engine.simulation.machine.World;
 import java.time.Duration;
 import java.util.List;
 
-/** The period in which faults occur. */
+/** Schedules actions within the fault injection period, which ends at {@code endNanos}. */
 record Pacer(World world, long endNanos) {
   boolean goesOn() {
     return world.nanos() < endNanos;
   }
 
-  /** Returns the remainder of the period, capped at {@code duration}. */
+  /**
+   * Returns a pacer that ends after {@code duration}, or when this pacer ends if that is sooner.
+   */
   Pacer atMost(Duration duration) {
     return new Pacer(world, Math.min(endNanos, world.nanos() + duration.toNanos()));
   }
 
-  /** Sleeps, but not beyond the end of the period. */
+  /** Sleeps for the given duration, but not beyond {@code endNanos}. */
   void sleep(Duration duration) {
     world.sleep(Duration.ofNanos(Math.clamp(endNanos - world.nanos(), 1, duration.toNanos())));
   }
 
-  /** Runs randomly chosen actions, one at a time, until the period ends. */
+  /** Runs randomly chosen actions, one at a time, until {@code endNanos}. */
   void repeat(List<Runnable> actions, Draw draw) {
     int meanMillis = draw.scale(500, 8000);
     for (sleep(pause(meanMillis, draw)); goesOn(); sleep(pause(meanMillis, draw))) {

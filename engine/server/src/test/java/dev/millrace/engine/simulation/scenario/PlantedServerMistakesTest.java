@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Mutation test: the simulation must detect past and plausible server bugs without a dedicated
- * scenario for any of them.
+ * A mutation test of the simulation. It injects past or plausible bugs into the server, and the
+ * generic random scenario must detect each of them.
  */
 @Tag("long")
 class PlantedServerMistakesTest {
@@ -39,7 +39,7 @@ class PlantedServerMistakesTest {
    * An injected bug: the expected failure message, the number of seeds to try, and the methods to
    * replace.
    */
-  @SuppressWarnings("ImmutableEnumChecker") // The bodies have no state.
+  @SuppressWarnings("ImmutableEnumChecker") // The replacement method bodies are stateless.
   enum Mistake {
     EVERYSEC_NEVER_FSYNCS_ON_ITS_TIMER(
         "has not fsynced", DEFAULT_SEEDS, new Mutation("aof.Journal", "isFsyncOverdue", FALSE)),
@@ -106,7 +106,10 @@ class PlantedServerMistakesTest {
     }
   }
 
-  /** Runs a seed using this class's loader, and returns the first line of the failure message. */
+  /**
+   * Runs one seed with the server classes from this class's own loader, which may be mutated.
+   * Returns the first line of the failure message, or an empty string on success.
+   */
   public static final class Runner implements LongFunction<String> {
     @Override
     public String apply(long seed) {

@@ -7,7 +7,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Reads a key between two requests for the offset, and shows the reply to the {@link Model}. */
+/**
+ * Checks reads against the {@link Model}. Each read is sent between two INFO commands, which reveal
+ * the replication offset at which the read ran.
+ */
 record Reads(Checks checks, Member member, Draw draw) {
 
   private static final List<String> TEMPLATES =

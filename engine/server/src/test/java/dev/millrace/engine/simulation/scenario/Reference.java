@@ -14,7 +14,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
-/** A dataset that runs commands and nothing else. No key expires in it. */
+/**
+ * A bare in-memory dataset, used to compute expected results. It only runs commands, and its keys
+ * never expire.
+ */
 final class Reference implements AutoCloseable {
 
   private final OwnDataset dataset = Insight.newDataset();
@@ -32,12 +35,15 @@ final class Reference implements AutoCloseable {
     Insight.select(dataset, database);
   }
 
-  /** Returns the reply in RESP. */
+  /** Runs a command and returns the raw RESP reply. */
   String ask(List<String> command) {
     return run(command.stream().map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toList());
   }
 
-  /** Runs a command of a replication stream, and returns its reply. Transactions are not queued. */
+  /**
+   * Runs a command from a replication stream, and returns its reply. MULTI and EXEC are ignored, so
+   * the commands of a transaction run immediately.
+   */
   String apply(List<byte[]> command) {
     return switch (Wire.name(command)) {
       case "MULTI", "EXEC", "PING", "PUBLISH", "REPLCONF" -> "";

@@ -27,15 +27,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that every full sync and rollback is explained by an event since the replica was last
- * caught up.
+ * Checks that no full sync or rollback happens without a cause. The cause must be an {@link Event}
+ * that happened after the replica was last caught up.
  */
 final class ResyncRules {
   private static final Pattern FULL =
       Pattern.compile(
           "([\\d.]+):\\d+ asked for .* AOF (?:none|\\[\\d+, (\\d+)\\)); full sync, .*?\\(([A-Z_]+)\\)");
 
-  /** The last time at which a master listed a replica, and the master's offset then. */
+  /**
+   * The last time at which a master's INFO listed a replica as online, and the master's offset at
+   * that time.
+   */
   private record Sighting(Member master, long nanos, long offset) {}
 
   private record Poll(Info info, long askedNanos) {}
@@ -55,7 +58,10 @@ final class ResyncRules {
     deployment.members().forEach(member -> member.onLogLine(line -> checkLogLine(member, line)));
   }
 
-  /** Records when a replica has reached the master's most recently polled offset. */
+  /**
+   * Tracks when each replica was last caught up, by comparing its offset with the master's latest
+   * INFO reply.
+   */
   void progressed(Member member, Info info, long askedNanos) {
     if (member.equals(deployment.master()) && info.isMaster()) {
       lastOfMaster = new Poll(info, askedNanos);
@@ -85,7 +91,7 @@ final class ResyncRules {
       replica.events.mark(FULL_SYNC);
       fullSyncNanos.put(replica, world.nanos());
     } else if (line.contains("sync: Finished with success") && fullSyncNanos.containsKey(member)) {
-      // The events that caused this full sync cannot justify a later one.
+      // Treat the replica as caught up, so that the same events cannot justify another full sync.
       caughtUpNanos.merge(member, fullSyncNanos.remove(member), Math::max);
       member.events.mark(FULL_SYNC);
     } else if (line.contains("is corrupt: ") && line.contains("CRC-32C")) {
@@ -107,9 +113,10 @@ final class ResyncRules {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
           mayHaveDiverged(replica)
               || master.events.since(since, FULL_SYNC)
-              // A master does not retain a replication ID that had no writes.
+              // A master forgets a replication ID under which nothing was written.
               || decision.group().contains(" at 0; held: ");
-      // An interrupted sync or rollback leaves a dataset that does not correspond to any offset.
+      // A replica also asks for a first sync after an interrupted sync or rollback, because its
+      // dataset then matches no offset.
       case "FIRST_SYNC" ->
           since == 0
               || replica.events.since(since, LOST_HISTORY)
@@ -143,8 +150,8 @@ final class ResyncRules {
 
   private boolean mayHaveDiverged(Member replica) {
     long since = caughtUpNanos.getOrDefault(replica, 0L);
-    // A replica with local writes starts a new history when it is promoted or restarted as a
-    // master.
+    // A replica with local writes discards its old replication IDs when it is promoted or restarted
+    // as a master.
     return (deployment.since(0, LOCAL_WRITE) && deployment.since(since, ROLE_CHANGE, DOWN))
         || deployment.since(since, FORCED_PROMOTION, LOST_HISTORY)
         || deployment.members().stream()
@@ -153,8 +160,8 @@ final class ResyncRules {
 
   private boolean isGraceOver(Member master, Member replica, long offset) {
     Sighting last = sightings.get(replica);
-    // If the master has since had a full sync itself, the recorded offset belongs to a different
-    // stream.
+    // If the master itself has received a full sync since it last listed the replica, the recorded
+    // offset belongs to a different replication stream.
     if (last == null
         || !last.master().equals(master)
         || master.events.since(last.nanos(), FULL_SYNC)) {

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 
-/** One run of the simulation. Everything in it is drawn from the world's seed. */
+/** One run of the simulation. The seed determines the servers, the workload and the faults. */
 final class ServerScenario {
   private final World world;
   private final PluginWorkload plugins;

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The production code of a master and its replicas under random faults; see the package's
- * description.
+ * Runs the production code of a master and its replicas in a simulation with random faults. The
+ * package documentation has the details.
  */
 class ServerSimulationTest {
   static final int DEFAULT_SEEDS = 200;
@@ -30,7 +30,8 @@ class ServerSimulationTest {
   @Test
   void invariantsShouldHoldUnderRandomFaultsWithSufficientCoverage() {
     Tally tally = new Tally();
-    // Few runs fill several slabs, so these seeds need not include one that defragments.
+    // Do not require coverage of defragmentation, because few runs allocate enough memory to
+    // trigger it.
     Map<Coverage.Mechanism, Integer> runs = runAll(0, DEFAULT_SEEDS, tally);
     assertThat(runs.keySet())
         .containsAll(EnumSet.complementOf(EnumSet.of(Coverage.Mechanism.DEFRAGMENTATION)));

@@ -8,13 +8,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** A server's directives, with limits so small that a few megabytes of writes reach them. */
+/**
+ * The randomly chosen configuration of a simulated server. Its size limits are small, so that a few
+ * megabytes of writes reach them.
+ */
 final class Settings {
   static final String DELAY = "repl-apply-delay";
 
   private static final int KB = 1024;
 
-  /** The directives that CONFIG SET can change, and how a value is drawn for each. */
+  /**
+   * The directives to randomize, each with a generator of values. CONFIG SET can change all of
+   * them.
+   */
   private static final SortedMap<String, Function<Draw, Object>> DRAWN = new TreeMap<>();
 
   static {

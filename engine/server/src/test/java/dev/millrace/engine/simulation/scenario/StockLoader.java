@@ -8,14 +8,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a stock server with {@code appendonly yes} makes of the files in {@code appendonlydir}.
- * {@code StockLoaderTest} compares this model with Redis.
+ * Models how a stock Redis with {@code appendonly yes} loads the files in {@code appendonlydir}.
+ * {@code StockLoaderTest} checks this model against a real Redis.
  */
 record StockLoader(Map<String, byte[]> files) {
 
   static final String MANIFEST = "appendonly.aof.manifest";
 
-  /** Why the server does not start; empty if it does. */
+  /**
+   * Returns the reason why Redis would refuse to start on these files, or an empty string if it
+   * would start.
+   */
   String refusal() {
     if (!files.containsKey(MANIFEST)) {
       return "";
@@ -43,7 +46,7 @@ record StockLoader(Map<String, byte[]> files) {
     return "";
   }
 
-  /** Fills an empty dataset. Without a manifest it stays empty. */
+  /** Loads the files into an empty dataset. Loads nothing if there is no manifest. */
   void loadInto(Reference dataset) throws IOException {
     for (String base : listed("b")) {
       dataset.load(content(base));

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Redis and the model of its loader, on the directories that Millrace leaves. */
+/**
+ * Checks that {@link StockLoader} behaves like a real Redis when loading AOF directories written by
+ * Millrace.
+ */
 @Tag("server")
 @Timeout(120)
 class StockLoaderTest {
@@ -34,7 +37,10 @@ class StockLoaderTest {
   private final TreeMap<String, byte[]> files = new TreeMap<>();
   private String millracesDigest = "";
 
-  /** Leaves the files of a replica that has several segments, and has ended in the given way. */
+  /**
+   * Runs a replica until its AOF has several segments, stops it with {@code end}, and collects its
+   * AOF files.
+   */
   private void leave(int database, Consumer<SimulatedServer> end) {
     World.run(
         1,
@@ -64,7 +70,10 @@ class StockLoaderTest {
     }
   }
 
-  /** Returns the digest on which both agree. */
+  /**
+   * Loads the files with both Redis and the model, asserts that their digests match, and returns
+   * the digest.
+   */
   private String bothLoad() throws IOException {
     store();
     StockLoader model = new StockLoader(files);

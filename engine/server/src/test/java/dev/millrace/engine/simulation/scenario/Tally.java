@@ -6,10 +6,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** How often each check has judged, and how often it was excused for which reason. */
+/**
+ * Counts how often each check of the simulation ran, and how often it was skipped for each reason.
+ */
 final class Tally {
 
-  /** The checks that can be excused. */
+  /** The checks that the simulation may skip, for example during a fault. */
   enum Check {
     RECOVERED_DATA,
     RECOVERED_OFFSET,
@@ -36,7 +38,10 @@ final class Tally {
     excused.computeIfAbsent(check, _ -> new TreeMap<>()).merge(reason, 1L, Long::sum);
   }
 
-  /** Counts an excuse, or a judgement if there is none; returns whether the check is to judge. */
+  /**
+   * Counts the check as run if {@code excuse} is empty, and otherwise as skipped for that reason.
+   * Returns whether the check should run.
+   */
   boolean judges(Check check, String excuse) {
     if (excuse.isEmpty()) {
       judged(check);

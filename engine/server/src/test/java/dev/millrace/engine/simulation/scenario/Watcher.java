@@ -26,17 +26,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hooks into one member's executor to feed the {@link Model}. It samples the dataset periodically
- * and after each startup, sync and promotion, and also checks what a stock server would load.
+ * Observes one server's executor, and reports the server's writes and data to the {@link Model}. It
+ * samples the dataset periodically, and after each startup, sync and promotion. When the server
+ * exits, it also checks what a stock Redis would load from the AOF.
  */
 final class Watcher {
 
   private static final long SAMPLE_EVERY_BYTES = 128 << 10;
 
   /**
-   * The state of a process after its last round.
+   * The state of a server after its latest executor loop iteration.
    *
-   * @param isPlain whether the AOF reproduced the dataset and was not being replaced
+   * @param isPlain whether the AOF matched the dataset and was not being replaced
    * @param durable the offset reported as fsynced, or -1
    */
   private record LastRound(String id, boolean isPlain, long durable, long written) {}
@@ -84,7 +85,8 @@ final class Watcher {
     if (end != Member.End.POWER_CUT
         && end != Member.End.WIPE
         && member.startedNanos() > attachedNanos) {
-      // The process failed or was killed during startup, so the previous guarantee still applies.
+      // The process failed or was killed during startup, so the offset that the next startup must
+      // recover is unchanged.
       return;
     }
     if (end == Member.End.WIPE) {
@@ -166,7 +168,7 @@ final class Watcher {
         : "";
   }
 
-  /** Watches one run of the server process. */
+  /** Observes one server process, from its startup to its exit. */
   private final class Run {
 
     private final Insight server;

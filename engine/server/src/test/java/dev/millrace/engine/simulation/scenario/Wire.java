@@ -21,7 +21,7 @@ final class Wire {
     return new String(command.getFirst(), StandardCharsets.ISO_8859_1).toUpperCase(Locale.ROOT);
   }
 
-  /** The end of the last whole unit: a command, or a transaction. */
+  /** Returns the position after the last complete command or transaction. */
   static int unitsEnd(byte[] bytes) {
     Wire wire = new Wire(bytes);
     int end = 0;
@@ -34,7 +34,7 @@ final class Wire {
     return end;
   }
 
-  /** The next command; null if no complete one follows. */
+  /** Parses the next command. Returns null if no complete command remains. */
   @Nullable List<byte[]> next() {
     List<byte[]> command = new ArrayList<>();
     for (int left = number('*'); left > 0; left--) {

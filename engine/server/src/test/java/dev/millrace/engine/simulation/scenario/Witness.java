@@ -24,9 +24,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks that acknowledged writes survive as "When a write is safe" in the manual promises. It
- * writes increasing numbers to one key of the master, and each write returns the number before it.
- * FLUSHALL counts as a write, so no other client may send it.
+ * A client that checks the durability guarantees in the docs section "When a write is safe". It
+ * writes increasing numbers to one key on the master. Each write returns the previous value, which
+ * reveals any lost write.
+ *
+ * <p>This client also sends FLUSHALL and tracks it as a write, so no other client may send
+ * FLUSHALL.
  */
 final class Witness {
   private static final String KEY = "witness";
@@ -48,7 +51,10 @@ final class Witness {
   private final Draw draw;
   private final boolean flushes;
 
-  /** For each threat, the newest write that must survive it. */
+  /**
+   * For each kind of failure, the number of the newest write that is guaranteed to survive that
+   * failure.
+   */
   private final Map<Threat, Long> safe = new EnumMap<>(Threat.class);
 
   /** The acknowledged writes that the current master process must write to its AOF. */
@@ -136,8 +142,8 @@ final class Witness {
       logged.clear();
       return;
     }
-    // Even on a slow disk, a write is acknowledged only after all writes older than the kill window
-    // are in the AOF.
+    // Even on a slow disk, the server acknowledges a write only after all writes older than
+    // KILL_WINDOW_NANOS are in the AOF.
     raise(Threat.KILL, loggedBefore(sentNanos - KILL_WINDOW_NANOS));
     logged.add(new Write(number, world.nanos()));
     if (master.settings.is("appendfsync", "always")) {
@@ -147,7 +153,10 @@ final class Witness {
     }
   }
 
-  /** Sends WAIT, WAITAOF or SAVE, whose reply gives a stronger durability guarantee. */
+  /**
+   * Sends WAIT, WAITAOF or SAVE. If that succeeds, records the stronger durability guarantee for
+   * the given write.
+   */
   private void secure(Member master, RespClient client, long number, long sentNanos)
       throws IOException {
     int replicas = deployment.replicas().size();
@@ -205,7 +214,10 @@ final class Witness {
     }
   }
 
-  /** On a healthy disk, writes older than the window are safe, unless the AOF is being replaced. */
+  /**
+   * Records that writes older than {@code windowNanos} must survive the given failure. This applies
+   * only if the disk is healthy and the AOF is not being replaced.
+   */
   private void raiseByAge(Member master, Threat threat, long windowNanos) {
     if (!master.events.within(
             Duration.ofSeconds(3),
@@ -221,8 +233,8 @@ final class Witness {
   }
 
   /**
-   * Drops the guarantees that depend on the master's files. In-memory data is still expected while
-   * the master runs.
+   * Stops expecting earlier writes to survive a restart of the master. They must still be present
+   * as long as the master keeps running.
    */
   void distrustDisk() {
     if (deployment.master().events.isOngoing(DOWN)) {
@@ -234,7 +246,10 @@ final class Witness {
     changedNanos = world.nanos();
   }
 
-  /** A replica is promoted without FAILOVER. */
+  /**
+   * Records that a replica was promoted without FAILOVER. Only writes confirmed by WAIT must
+   * survive that.
+   */
   void promoted() {
     suffer(Threat.PROMOTION);
     distrustDisk();

@@ -22,7 +22,7 @@ final class Workload {
   private static final String PREFIXES = "snbplhezgx";
   private static final int COMMAND_COST_BYTES = 1000;
 
-  /** The errors that these commands may get from a healthy server. */
+  /** Matches the error replies that a healthy server may give to the workload's commands. */
   private static final Pattern EXPECTED =
       Pattern.compile(
           "WRONGTYPE|OOM|READONLY|LOADING|EXECABORT|UNBLOCKED|NOGROUP|BUSYGROUP|INVALIDOBJ|ERR (no such key|index out of range|value is not|source and destination|hash value is not)");
@@ -37,7 +37,7 @@ final class Workload {
   private final int valueBytesMax;
   private final int bytesPerSecond;
 
-  /** Draws a random workload whose data volume is spread over {@code duration}. */
+  /** Creates a random workload, with its writes spread over {@code duration}. */
   Workload(
       World world, Deployment deployment, Draw draw, Duration duration, PluginWorkload plugins) {
     this.plugins = plugins;
@@ -84,7 +84,10 @@ final class Workload {
     }
   }
 
-  /** Sends a burst of commands and returns its cost in bytes. */
+  /**
+   * Sends a burst of commands. Returns their size in bytes plus a fixed overhead per command, for
+   * rate limiting.
+   */
   private long burst(Member master, RespClient client) throws IOException {
     List<String[]> commands = churns && draw.oneIn(60) ? churn() : new ArrayList<>();
     for (int i = draw.scale(1, 16); i > 0; i--) {
@@ -99,7 +102,7 @@ final class Workload {
       bytes += COMMAND_COST_BYTES + Stream.of(command).mapToInt(String::length).sum();
     }
     if (draw.oneIn(30)) {
-      // A slow reader.
+      // Occasionally simulate a client that is slow to read its replies.
       world.sleep(draw.millis(10, 1000));
     }
     for (String[] command : commands) {
@@ -110,7 +113,10 @@ final class Workload {
     return bytes;
   }
 
-  /** Fills two slabs with values of one size and deletes most of them: work for defragmentation. */
+  /**
+   * Returns commands that fragment memory, to trigger defragmentation. They fill two slabs with
+   * values of the same size, and then delete most of the values.
+   */
   private List<String[]> churn() {
     List<String> set = new ArrayList<>(List.of("MSET"));
     List<String> delete = new ArrayList<>(List.of("DEL"));
