@@ -32,7 +32,7 @@ class LabeledUnitsTest {
   }
 
   @Test
-  void shouldBatchSingleCommandsInOneMultiAndKeepTransactionsSeparate() {
+  void shouldBatchSingleCommandsButNotTransactions() {
     effects.withLabel(
         MigrationLabel.IN,
         this::append,

@@ -47,7 +47,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldPropagateAConditionalSetAsAPlainOne() {
+  void shouldPropagateAConditionalSetAsAPlainSet() {
     check(
         """
         SET k v | +OK
@@ -91,7 +91,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldIncrementWithinBounds() {
+  void increxShouldRespectTheUpperBound() {
     check(
         """
         INCREX n BYINT 2 EX 1 | *2 :2 :2 | SET n 2 PXAT 1700000001000
@@ -106,7 +106,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldPropagateNewerBitopAndZsetOperationsAsTheirResults() {
+  void shouldPropagateTheResultsOfNewerBitopAndZsetOperations() {
     check(
         """
         MSET a o b A c C | +OK
@@ -176,7 +176,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldTurnALargeIntsetIntoAListpackIfTheDirectivesAllowIt() {
+  void shouldConvertALargeIntsetToAListpackWhenConfigured() {
     runner.config().encodings.setMaxIntsetEntries.value(9000);
     runner.config().encodings.setMaxListpackEntries.value(9000);
     for (long i = 0; i < 3000; i++) {
@@ -214,7 +214,7 @@ class LaterCommandsTest {
   }
 
   @Test
-  void shouldRejectNewerOptionsAndKeepOldFormatsInRedis70Mode() {
+  void shouldDisableNewerFeaturesInRedis70Mode() {
     try (CommandRunner old = new CommandRunner(RedisVersion.V7_0, 1)) {
       run(old, "ZADD z 0.1 m");
       run(old, "SADD s a");

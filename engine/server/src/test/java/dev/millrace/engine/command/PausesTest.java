@@ -68,7 +68,7 @@ class PausesTest {
   }
 
   @Test
-  void writesShouldWaitUntilEveryHolderHasReleasedThem() {
+  void writesShouldWaitUntilEveryPauseIsLifted() {
     List<String> done = new ArrayList<>();
     pauses.holdWrites(Holder.CLUSTER, true);
     pauses.holdWrites(Holder.SHUTDOWN, true);
@@ -97,7 +97,7 @@ class PausesTest {
   }
 
   @Test
-  void aReplicaShouldNeverWait() {
+  void aReplicaConnectionShouldNeverBePaused() {
     pauses.pause(500, false, 0);
     client.replyMode(Client.ReplyMode.STREAM);
     assertThat(reason(SET, 0)).isEqualTo(Reason.NONE);

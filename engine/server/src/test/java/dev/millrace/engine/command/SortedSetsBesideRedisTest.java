@@ -51,7 +51,7 @@ class SortedSetsBesideRedisTest {
   }
 
   @Test
-  void rangesShouldKeepTheSignOfZeroWhereRedisDoes() {
+  void rangesShouldHandleNegativeZeroAsRedisDoes() {
     try (SideBySide both = new SideBySide("signs of zero", 1, 1)) {
       both.theirReply(0, "CONFIG", "SET", "zset-max-listpack-entries", "3");
       both.runner().config().encodings.zsetMaxListpackEntries.value(3);

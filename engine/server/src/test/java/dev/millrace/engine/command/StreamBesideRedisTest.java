@@ -235,7 +235,7 @@ class StreamBesideRedisTest {
   }
 
   @Test
-  void shouldPropagateCommandsAsTheirEffects() {
+  void shouldRewriteCommandsForPropagation() {
     try (CommandRunner runner = new CommandRunner(1)) {
       runner.wire("MSET", "a", "1", "b", "2", "c", "3");
       runner.wire("GETDEL", "a");

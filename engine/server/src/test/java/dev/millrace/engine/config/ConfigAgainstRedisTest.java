@@ -232,7 +232,7 @@ class ConfigAgainstRedisTest {
   }
 
   @Test
-  void shouldAcceptAndRewriteTheStockFileAsRedisDoes() throws Exception {
+  void shouldRewriteTheDefaultRedisConfAsRedisDoes() throws Exception {
     List<String> more =
         List.of(
             "slave-priority 50",
@@ -349,7 +349,7 @@ class ConfigAgainstRedisTest {
   }
 
   @Test
-  void shouldReportTheErrorsOfAFileAsRedisDoes() throws Exception {
+  void shouldReportConfigFileErrorsAsRedisDoes() throws Exception {
     List<List<String>> commandLines =
         List.of(
             List.of("-x"),

@@ -72,7 +72,7 @@ class ConfigTest {
   }
 
   @Test
-  void shouldApplyOnceForDirectivesThatShareAnApplier() throws Exception {
+  void shouldCallASharedChangeListenerOnlyOnce() throws Exception {
     List<String> applied = new ArrayList<>();
     Directive.Applier applier = () -> applied.add("x");
     config.memory.maxmemory.onChange(applier);

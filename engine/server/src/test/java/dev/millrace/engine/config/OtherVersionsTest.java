@@ -57,7 +57,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldSubstituteTheClosestSupportedValueAndReportIt() throws Exception {
+  void shouldFallBackToTheClosestSupportedValue() throws Exception {
     loader.load("repl-diskless-load flushdb\nmaxmemory-policy allkeys-lrm\nprimaryauth secret\n");
 
     assertThat(config.replication.replDisklessLoad.text()).isEqualTo("disabled");

@@ -50,7 +50,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theAgeStaysLowUnderAnIdleMaster() {
+  void theAgeStaysLowWhileTheMasterIsIdle() {
     for (int second = 0; second < 3600; second++) {
       beCurrentAt(100);
       nowMillis += 1000;
@@ -71,7 +71,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theAgeSurvivesAReconnectUntilTheReplicaHasCaughtUp() {
+  void reconnectingDoesNotResetTheAge() {
     beCurrentAt(100);
     nowMillis += HOUR;
     age.connecting(ofStockMaster(9000));
@@ -85,7 +85,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theAgeFallsDuringTheCatchUpIfTheMasterKnowsWhenItWroteWhat() {
+  void theMastersWriteTimesLowerTheAgeDuringCatchUp() {
     beCurrentAt(100);
     nowMillis += HOUR;
     age.connecting(ofStockMaster(9000));
@@ -97,7 +97,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aReplicaThatReturnsWithoutABoundIsStaleUntilItHasCaughtUp() {
+  void aReplicaOfUnknownAgeIsStaleUntilCaughtUp() {
     receive(100);
     assertThat(age.isStale()).isFalse();
 
@@ -110,7 +110,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theSampleOfTheHandshakeAppliesOnceAFullSyncHasBroughtItsHistory() {
+  void aFullSyncFromAnOldSnapshotLeavesTheReplicaStale() {
     beCurrentAt(100);
     age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
 
@@ -123,7 +123,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aSampleOfAnotherHistorySaysNothing() {
+  void offsetsFromAnotherReplicationIdAreIgnored() {
     beCurrentAt(100);
     age.sampled(ofStockMaster(200));
     nowMillis += HOUR;
@@ -135,7 +135,7 @@ class DataAgeTest {
   }
 
   @Test
-  void whatAPartitionedMasterConfirmedDoesNotHoldUnderItsSuccessor() {
+  void samplesFromAPartitionedMasterAreDiscardedAfterFailover() {
     beCurrentAt(50);
     nowMillis += 1000;
     beCurrentAt(100);
@@ -149,7 +149,7 @@ class DataAgeTest {
   }
 
   @Test
-  void withoutFurtherSamplesTheAgeBecomesUnknownOnceTheLastOneIsReached() {
+  void theAgeIsUnknownAfterCatchUpIfSamplingFails() {
     beCurrentAt(100);
     nowMillis += HOUR;
     age.connecting(ofStockMaster(9000));
@@ -164,7 +164,7 @@ class DataAgeTest {
   }
 
   @Test
-  void underAMasterOfUnknownAgeOnlyACertainLagCounts() {
+  void stalenessRequiresProvenLagIfTheMastersAgeIsUnknown() {
     receive(100);
     age.sampled(sample(new StreamPosition(ID, 200, UNKNOWN, UNKNOWN), 100));
     assertThat(age.isStale()).isFalse();
@@ -176,7 +176,7 @@ class DataAgeTest {
   }
 
   @Test
-  void anIntendedDelayCountsForAFailoverButIsNotStale() {
+  void aDelayedReplicaAgesWithoutBecomingStale() {
     beCurrentAt(100);
     nowMillis += HOUR;
     age.standAt(history, 9000, 100);
@@ -188,7 +188,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aLimitOfZeroLeavesAllDecisionsToTheLinkAndStillReportsTheAge() {
+  void aZeroLimitDisablesTheStalenessCheck() {
     limitSeconds = 0;
     beCurrentAt(100);
     nowMillis += HOUR;
@@ -199,7 +199,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aRestartKeepsABoundEvenIfTheUnsyncedTailIsLost() {
+  void theAgeSurvivesARestartThatLosesUnsyncedWrites() {
     beCurrentAt(100);
     nowMillis += 1000;
     beCurrentAt(200);
@@ -215,7 +215,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aPromotionForgetsTheAge() {
+  void promotionClearsTheAge() {
     beCurrentAt(100);
     age.forget();
     nowMillis += HOUR;
@@ -225,7 +225,7 @@ class DataAgeTest {
   }
 
   @Test
-  void agesAddUpAlongAChainAndAreNeverBelowTheTrueAge() {
+  void aChainedReplicaNeverUnderestimatesTheAge() {
     SplittableRandom random = new SplittableRandom(62);
     DataAge below = newAge();
     long start = nowMillis;
@@ -261,7 +261,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aHandshakeWithoutABoundDoesNotEndTheMeasurement() {
+  void aHandshakeWithoutAgeInformationKeepsTheKnownAge() {
     beCurrentAt(100);
     nowMillis += HOUR;
 
@@ -272,7 +272,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theOldDatasetKeepsItsAgeDuringAFullSyncOfAnotherHistory() {
+  void theOldDatasetKeepsItsAgeDuringAFullSync() {
     beCurrentAt(100);
     nowMillis += HOUR;
 

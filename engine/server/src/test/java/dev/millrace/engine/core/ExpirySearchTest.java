@@ -66,7 +66,7 @@ class ExpirySearchTest {
   }
 
   @Test
-  void l4_deletionsShouldBePropagatedBeforeASnapshotCanStartInTheSameTick() {
+  void l4_deletionsShouldBePropagatedBeforeASnapshotCanStart() {
     search.tick(nowMillis);
     assertThat(keysAtPropagation).isZero();
   }

@@ -26,7 +26,7 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void l5_aTornTransactionShouldAllowNothingUntilTheDatasetIsReplaced() {
+  void l5_aHalfAppliedTransactionShouldMakeTheDatasetUnusable() {
     condition.torn("why", 7);
     condition.stuck("another reason", 7);
     condition.diverged();
@@ -36,7 +36,7 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void l5_aReplicaShouldNotBePromotedDuringAnInPlaceLoadOrAfterItFails() {
+  void l5_aPartlyLoadedReplicaShouldNotBePromoted() {
     loading.begin(Loading.Kind.ASYNC, 1, 0);
     assertThat(allowed()).as("beside an intact dataset").isEqualTo("serve save promote");
     loading.begin(Loading.Kind.BLOCKING, 1, 0);
@@ -47,7 +47,7 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void aReplicaThatSkippedFullSyncMayBePromotedButThenNeedsANewBase() {
+  void promotionAfterASkippedFullSyncShouldRequireANewSnapshot() {
     condition.replaced(Origin.NO_KEYS);
     assertThat(allowed()).isEqualTo("serve save promote");
     assertThat(condition.matchesHistory()).isFalse();

@@ -12,7 +12,7 @@ class ScriptsMadeReadyTest {
   private final List<String> done = new ArrayList<>();
 
   @Test
-  void shouldInitializeScriptingOnceTwoSecondsAfterStartup() {
+  void shouldInitializeScriptingTwoSecondsAfterStartup() {
     ScriptsMadeReady ready = new ScriptsMadeReady(() -> done.add("ready"), START);
     ready.tick(START + 1999);
     assertThat(done).isEmpty();

@@ -16,7 +16,7 @@ class ShutdownProgressTest {
   }
 
   @Test
-  void aShutdownShouldBeAbortableUntilItExits() {
+  void aShutdownShouldBeAbortableUntilTheExitStage() {
     shutdown.enter(Stage.AWAITS_REPLICAS);
     assertThat(shutdown.isWaiting()).isTrue();
     shutdown.enter(Stage.SERVING);

@@ -34,7 +34,7 @@ class AgeFileTest {
   }
 
   @Test
-  void aChangeOfTheWallClockDoesNotChangeTheAgeWithinOneBoot() throws IOException {
+  void wallClockChangesAreIgnoredWithoutAReboot() throws IOException {
     DataAge.Saved saved = new DataAge.Saved(ID, List.of(new Mark(7, -3), new Mark(9, 12)));
     try (AgeFile file = open()) {
       assertThat(file.read()).isNull();
@@ -59,7 +59,7 @@ class AgeFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", " boot", " boot 1 2 3", " boot 1 99999999999999 3 4"})
-  void aFileThatIsCorruptOrFromTheFutureLeavesTheAgeUnknown(String rest) throws IOException {
+  void aCorruptOrFutureDatedFileIsIgnored(String rest) throws IOException {
     Files.writeString(directory.resolve("aof.age"), ID + rest);
 
     assertThat(read()).isNull();

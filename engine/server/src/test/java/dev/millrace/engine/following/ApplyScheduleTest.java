@@ -34,7 +34,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldBeDueWhenTheDelayIsOver() {
+  void writesShouldBecomeDueAfterTheDelay() {
     assertThat(due(60_999)).isZero();
     assertThat(due(61_000)).isEqualTo(100);
     assertThat(due(69_999)).isEqualTo(900);
@@ -58,7 +58,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldStopAtTheUntilOffset() {
+  void shouldNotApplyBeyondTheStopOffset() {
     schedule.until(250);
     assertThat(due(61_000)).isEqualTo(100);
     assertThat(schedule.isHeld(100, END, START + 61_000)).isFalse();
@@ -72,7 +72,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldStopAtTheLastOffsetReceivedBeforeTheUntilTime() {
+  void shouldApplyOnlyWritesReceivedBeforeTheStopTime() {
     assertThat(schedule.untilTime(START + 3_500, 0, ALL_HERE)).isTrue();
     schedule.catchUp();
     assertThat(due(10_000)).isEqualTo(300);
@@ -81,14 +81,14 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldRejectAnUntilTimeOlderThanTheAppliedData() {
+  void shouldRejectAStopTimeOlderThanTheAppliedData() {
     assertThat(schedule.untilTime(START + 3_500, 400, ALL_HERE)).isFalse();
     schedule.catchUp();
     assertThat(due(10_000)).as("as if nothing had been said").isEqualTo(END);
   }
 
   @Test
-  void shouldNotBeHeldWhileTheUntilTimeIsInTheFuture() {
+  void shouldKeepApplyingBeforeTheStopTime() {
     assertThat(schedule.untilTime(ALL_HERE + 1, 0, ALL_HERE)).isTrue();
     assertThat(schedule.isHeld(END, END, ALL_HERE)).isFalse();
     assertThat(schedule.isHeld(END, END, ALL_HERE + 1)).isTrue();

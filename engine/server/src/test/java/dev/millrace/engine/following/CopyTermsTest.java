@@ -39,7 +39,7 @@ class CopyTermsTest {
   }
 
   @Test
-  void shouldLoadInPlaceAfterRunningOutOfMemoryUntilASyncSucceeds() {
+  void shouldLoadInPlaceAfterRunningOutOfMemory() {
     room.lacked();
     assertThat(beside(DisklessLoad.SWAPDB, 1, 1)).isFalse();
     assertThat(beside(DisklessLoad.SWAPDB, 0, 1)).as("there is no other").isTrue();

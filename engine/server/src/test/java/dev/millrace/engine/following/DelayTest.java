@@ -42,7 +42,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldJournalImmediatelyAndApplyEachCommandAfterTheDelay() throws IOException {
+  void shouldApplyEachCommandOnlyAfterTheDelay() throws IOException {
     delay.adapt(true);
     parts.journal("NOTE first", "NOTE second");
     long journaled = parts.stream.offset();
@@ -60,7 +60,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldNotApplyATransactionThatSpansTheUntilOffset() throws IOException {
+  void shouldNotApplyATransactionThatSpansTheStopOffset() throws IOException {
     delay.adapt(true);
     parts.journal("NOTE before");
     long before = parts.stream.offset();
@@ -77,7 +77,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldRefusePromotionBeforeReachingTheUntilOffset() throws IOException {
+  void shouldRefusePromotionBeforeReachingTheStopOffset() throws IOException {
     delay.requireEndReached();
     delay.adapt(true);
     parts.journal("NOTE wanted");
@@ -94,7 +94,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldStartOnlyOnAConsistentDatasetAndStopOnlyWhenAllIsApplied() throws IOException {
+  void shouldToggleTheDelayOnlyWhenSafe() throws IOException {
     assertThat(delay.isOutdated(false)).isFalse();
     delay.adapt(false);
     assertThat(delay.isOn()).isFalse();
@@ -113,7 +113,7 @@ class DelayTest {
   }
 
   @Test
-  void anUntilOffsetBelowTheAppliedOffsetShouldBeCleared() throws IOException {
+  void shouldClearAStopOffsetThatWasAlreadyPassed() throws IOException {
     byte[] first = FollowerParts.bytes("NOTE first");
     parts.applier.apply(first, 0, first.length);
     parts.config.replication.replApplyUntil.value(1);

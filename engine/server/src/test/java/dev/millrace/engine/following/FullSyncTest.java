@@ -96,7 +96,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void theAofShouldKeepRunningIfTheLinkClosesBeforeTheSwitch() throws IOException {
+  void anAbortedFullSyncShouldLeaveTheAofRunning() throws IOException {
     SegmentedLog log = openLog();
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
@@ -128,7 +128,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void l5_closingTheLinkDuringTheAofSwitchShouldKeepDatasetAndHistory() throws IOException {
+  void l5_anAbortedAofReplacementShouldKeepTheOldDataset() throws IOException {
     SegmentedLog log = openLog();
     hear("before");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
@@ -150,7 +150,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void theStreamShouldContinueFromTheMastersOffsetWithoutAnAof() throws IOException {
+  void aReplicaWithoutAnAofShouldAdoptTheMastersOffset() throws IOException {
     CompletableFuture<Void> copy = receive();
     finish(copy);
     assertThat(copy).isCompleted();

@@ -44,7 +44,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void shouldApplyALimitedNumberOfChunksPerRoundInOrder() {
+  void shouldLimitTheChunksAppliedPerLoopIteration() {
     List<String> words = IntStream.range(0, 7).mapToObj(i -> "word" + i).toList();
     words.forEach(word -> receive("NOTE " + word));
     long waiting = queue.waitingBytes();
@@ -123,7 +123,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void l7_shouldWaitWhileTheJournalIsBehind() {
+  void l7_shouldWaitWhileTheAofWriterIsBehind() {
     while (parts.stream.hasRoom()) {
       parts.stream.control(StreamEvent.Kind.CONTROL, null);
     }
@@ -134,7 +134,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void aDelayedReplicaShouldJournalWithoutApplying() {
+  void aDelayedReplicaShouldStoreCommandsWithoutApplying() {
     parts.config.persistence.appendonly.value(true);
     parts.config.replication.replApplyDelay.value(60);
     parts.position.adaptDelay();

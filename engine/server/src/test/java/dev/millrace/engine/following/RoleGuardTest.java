@@ -39,7 +39,7 @@ class RoleGuardTest {
   }
 
   @Test
-  void shouldRefuseWritesToAReplicaUnlessTheyAreAllowed() {
+  void shouldRefuseWritesOnAReadOnlyReplica() {
     assertThat(answer(SET)).isEmpty();
     link.set(FollowerParts.newLink());
     assertThat(answer(SET)).isEqualTo("READONLY");
@@ -49,7 +49,7 @@ class RoleGuardTest {
   }
 
   @Test
-  void shouldRejectReadsWhenServeStaleDataIsOffAndTheLinkIsDown() {
+  void shouldRejectStaleReadsWhenServeStaleDataIsOff() {
     config.replication.replicaServeStaleData.value(false);
     assertThat(answer(GET)).as("a master's").isEmpty();
     link.set(FollowerParts.newLink());
@@ -71,7 +71,7 @@ class RoleGuardTest {
 
   @ParameterizedTest
   @CsvSource({"ASYNC,''", "FIRST_SYNC,''", "BLOCKING,LOADING"})
-  void aChangeOfRoleIsRefusedOnlyWhileTheOldDatasetIsGone(Loading.Kind kind, String expected) {
+  void replicaofIsRefusedOnlyDuringABlockingLoad(Loading.Kind kind, String expected) {
     Command replicaOf =
         Command.named("replicaof")
             .arity(1)

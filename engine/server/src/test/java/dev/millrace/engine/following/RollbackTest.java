@@ -120,7 +120,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void l5_aofStreamAndDatasetShouldRollBackToTheDivergencePoint() throws IOException {
+  void l5_shouldRollBackToTheDivergencePoint() throws IOException {
     SegmentedLog log = openLog();
     hear("one");
     hear("two");
@@ -144,7 +144,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void theOldDatasetShouldBeFreedFirstIfBothDoNotFitInMemory() throws IOException {
+  void shouldFreeTheOldDatasetFirstWhenMemoryIsShort() throws IOException {
     openLog();
     hear("one");
     long fork = parts.stream.offset();
@@ -213,7 +213,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void shouldNotRollBackIfTheMasterCannotResyncFromTheDivergencePoint() throws IOException {
+  void shouldNotRollBackIfPartialResyncIsImpossible() throws IOException {
     SegmentedLog log = openLog();
     hear("one");
     MasterHistory master = successor(parts.stream.offset());
@@ -236,7 +236,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void aReplicaThatIsNotAheadShouldPsyncWithAnIdThatTheMasterKnows() throws IOException {
+  void shouldPsyncWithAReplicationIdThatTheMasterKnows() throws IOException {
     hear("one");
     long end = parts.stream.offset();
     ReplicationId older = ReplicationId.random(new SplittableRandom(3));

@@ -42,7 +42,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void l5_aPromotedReplicaShouldTakeANewIdAndKeepTheMastersIdValid() {
+  void l5_promotionShouldKeepThePreviousReplicationIdValid() {
     assertThat(stream.wanted(false).id()).isEqualTo(MASTERS);
     assertThat(parts.dataset.keyspace.expiryMode()).isEqualTo(ExpiryMode.HIDE);
     stream.takeOver();
@@ -61,7 +61,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void shouldRequestAFullSyncOnceMissingKeysAreNoLongerAllowed() {
+  void shouldRequestAFullSyncWhenSyncLessModeEnds() {
     parts.condition.replaced(Origin.NO_KEYS);
     assertThat(stream.wanted(true).nothing()).isFalse();
     assertThat(stream.wanted(false).nothing()).isTrue();

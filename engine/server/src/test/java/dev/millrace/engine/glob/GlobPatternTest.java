@@ -108,7 +108,7 @@ class GlobPatternTest {
   }
 
   @Test
-  void shouldNotMatchBeyondAThousandStarsLikeRedis() {
+  void shouldLimitPatternsToAThousandStars() {
     String string = "a".repeat(1500);
     assertThat(matches("*a".repeat(1000), string)).isTrue();
     assertThat(matches("*a".repeat(1000) + "*", string)).isTrue();
@@ -116,7 +116,7 @@ class GlobPatternTest {
   }
 
   @Test
-  void shouldMatchTheEmptyStringWithTheEmptyPatternOnly() {
+  void onlyTheEmptyPatternShouldMatchTheEmptyString() {
     assertThat(matches("", "")).isTrue();
     assertThat(matches("*", "")).isFalse();
     assertThat(matches("**", "")).isFalse();

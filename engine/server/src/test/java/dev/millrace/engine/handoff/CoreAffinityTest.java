@@ -54,7 +54,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aSleepingFollowerShouldBeBoundToOneCoreUntilItIsReleased() throws Exception {
+  void aSleepingThreadShouldBePinnedUntilReleased() throws Exception {
     assertThat(affinity.bindHere()).isEqualTo(hasSeveralCores);
     assertThat(followersCores()).matches(CoreAffinityTest::isOneCore);
     assertThat(ownCores()).as("the waker").isEqualTo(allCores);
@@ -66,7 +66,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aFollowerThatIsAwakeShouldNotBeBound() throws Exception {
+  void aRunningThreadShouldNotBePinned() throws Exception {
     isAsleep.set(false);
 
     assertThat(affinity.bindHere()).isFalse();
@@ -74,7 +74,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aThreadThatTheFollowerCreatesShouldHaveAllCores() throws Exception {
+  void childThreadsShouldNotInheritThePinning() throws Exception {
     affinity.bindHere();
     FutureTask<String> child = new FutureTask<>(CoreAffinityTest::ownCores);
 
@@ -84,7 +84,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void releaseCurrentThreadShouldHaveAnEffectOnlyOnTheFollower() throws Exception {
+  void releaseCurrentThreadShouldNotUnpinOtherThreads() throws Exception {
     affinity.bindHere();
 
     CoreAffinity.releaseCurrentThread();
@@ -95,7 +95,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aWakerThatIsConfinedToOneCoreShouldBindNothing() throws Exception {
+  void aPinnedThreadShouldNotPinOtherThreads() throws Exception {
     CoreAffinity other = new CoreAffinity(() -> true);
     try (ExecutorService otherFollower = Executors.newSingleThreadExecutor()) {
       otherFollower.submit(other::join).get();
@@ -107,7 +107,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aReleaseShouldRespectTheWakersNarrowedAffinityMask() throws Exception {
+  void unpinningShouldRespectANarrowedAffinityMask() throws Exception {
     CoreAffinity taskset = new CoreAffinity(() -> true);
     try (ExecutorService waker = Executors.newSingleThreadExecutor()) {
       waker.submit(taskset::join).get();
@@ -123,7 +123,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aRefreshShouldApplyTheWakersWidenedAffinityMask() throws Exception {
+  void refreshShouldApplyAWidenedAffinityMask() throws Exception {
     CoreAffinity cpuset = new CoreAffinity(() -> true);
     try (ExecutorService waker = Executors.newSingleThreadExecutor()) {
       waker.submit(cpuset::join).get();
@@ -139,7 +139,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aThreadThatHasLeftShouldNotBeBoundAgain() throws Exception {
+  void aDeregisteredThreadShouldNotBePinnedAgain() throws Exception {
     affinity.bindHere();
 
     follower.submit(affinity::leave).get();

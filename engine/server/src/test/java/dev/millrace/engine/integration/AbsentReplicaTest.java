@@ -66,7 +66,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void shouldTrackAnAbsentReplicaAcrossACrashAndWarnOnceBeforeItNeedsAFullSync() {
+  void shouldWarnBeforeAnAbsentReplicaNeedsAFullSync() {
     try (LiveServer master =
             LiveServer.startLean(
                 "--aof-retention-size", "4mb",
@@ -116,7 +116,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void anEntryShouldSurviveRestartsUntilItsReplicaReconnectsOrIsForgotten() {
+  void shouldRememberAbsentReplicasAcrossRestarts() {
     try (InProcessServer master = InProcessServer.start(directory)) {
       write(master, 10);
       visit(master, "one", 1);
@@ -146,7 +146,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void demotionShouldClearAbsentReplicasButSubReplicasShouldBeTracked() {
+  void aDemotedMasterShouldTrackOnlyNewSubReplicas() {
     try (RealRedis newMaster = RealRedis.start("--repl-diskless-sync-delay", "0");
         InProcessServer server = InProcessServer.start(directory)) {
       write(server, 10);
@@ -172,7 +172,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void forgetShouldReplyOnlyAfterTheReplicasFileIsUpdated() {
+  void millraceForgetShouldPersistBeforeReplying() {
     try (InProcessServer master = InProcessServer.start(directory)) {
       Path file = directory.resolve("appendonlydir.replicas");
       visit(master, "gone", 1);

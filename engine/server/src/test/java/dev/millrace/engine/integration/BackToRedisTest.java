@@ -20,7 +20,7 @@ class BackToRedisTest {
   @TempDir Path directory;
 
   @Test
-  void millraceShouldUpdateAnExistingRdbAtShutdownSoThatRedisSeesItsWrites() {
+  void shutdownShouldUpdateAnExistingRdbFile() {
     try (RealRedis redis = RealRedis.startIn(directory)) {
       redis.client().call("SET", "k", "old");
       redis.client().call("SAVE");
@@ -35,7 +35,7 @@ class BackToRedisTest {
   }
 
   @Test
-  void aDirectoryWithoutAnRdbFileShouldNotGetOneAtShutdown() {
+  void shutdownShouldNotCreateANewRdbFile() {
     try (InProcessServer millrace = InProcessServer.start(directory)) {
       millrace.client().call("SET", "k", "v");
       millrace.stop();

@@ -95,7 +95,7 @@ class BadFilesTest {
 
   @ParameterizedTest
   @EnumSource
-  void theBackgroundCheckShouldDetectABadFileAndWriteANewBase(Harm how) throws IOException {
+  void theBackgroundCheckShouldRepairTheAof(Harm how) throws IOException {
     try (InProcessServer master = master()) {
       harm(master.logDirectory(), how);
 
@@ -146,7 +146,7 @@ class BadFilesTest {
   }
 
   @Test
-  void l8_aReplicaThatNeedsADeletedSegmentShouldGetAFullSyncAtItsFirstRequest() throws IOException {
+  void l8_aMissingSegmentShouldCauseAnImmediateFullSync() throws IOException {
     try (InProcessServer master = master()) {
       master.client().text("DEBUG", "PAUSE-CRON", 1);
       Files.delete(Segments.of(master.logDirectory()).get(2));
@@ -160,7 +160,7 @@ class BadFilesTest {
   }
 
   @Test
-  void l8_aFullSyncShouldNotSendACorruptBase() throws IOException {
+  void l8_aFullSyncShouldNotSendACorruptSnapshot() throws IOException {
     try (InProcessServer master = master()) {
       master.client().text("BGREWRITEAOF");
       await().until(() -> master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);

@@ -294,7 +294,7 @@ class ChangedCommandsTest {
   }
 
   @Test
-  void shouldAcceptModuleAclCategoriesAndArgumentsValidInRedis70() throws IOException {
+  void shouldAcceptModuleAclCategoriesAndLegacyArguments() throws IOException {
     shouldBehaveAsRedis8(
         """
         acl-file user app on nopass +@all -@search -@timeseries +@json

@@ -27,7 +27,7 @@ class ClientListTest {
   private static final Pattern FLAGS = Pattern.compile(" flags=(\\w+) .* cmd=(\\S+) user=(\\S+)");
 
   @Test
-  void aReplicaShouldShowItsMasterAsAClientAndLetItBeKilled() {
+  void theMasterLinkShouldAppearAsAKillableClient() {
     try (RealRedis master = RealRedis.start("--repl-diskless-sync-delay", "0");
         RealRedis real = RealRedis.start();
         InProcessServer ours = InProcessServer.start()) {

@@ -18,7 +18,7 @@ import redis.clients.jedis.csc.CacheConfig;
 @Tag("server")
 class ClientSideCachingTest {
   @Test
-  void jedisShouldCacheAndBeInvalidatedWithTheDefaultVersion() {
+  void jedisCachingShouldWorkWithTheDefaultRedisVersion() {
     try (InProcessServer server =
             InProcessServer.start("--redis-version", RedisVersion.DEFAULT.word());
         RedisClient jedis =

@@ -38,7 +38,7 @@ class CompressedLinkTest {
   @TempDir Path directory;
 
   @Test
-  void l1_fullSyncLiveStreamAndCatchUpAreCompressed() {
+  void l1_everyPhaseOfReplicationIsCompressed() {
     try (InProcessServer master = InProcessServer.start(compressing());
         InProcessServer replica = InProcessServer.start(compressing())) {
       replicateAndCatchUp(master, master.port(), replica);
@@ -101,7 +101,7 @@ class CompressedLinkTest {
   @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"no", "yes"})
-  void storedFramesAreSentUnchangedFromAnyOffset(String tls) throws Exception {
+  void compressedSegmentsAreSentWithoutRecompression(String tls) throws Exception {
     Certificates certificates = new Certificates(directory.resolve("certificates"));
     String[] arguments = compressing("--aof-compression", "yes", "--tls-replication", tls);
     int tlsPort = ServerProcess.freePort();
@@ -135,7 +135,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void l7_incompressibleDataSurvivesASlowLinkWithUnderTwoPercentOverhead() {
+  void l7_incompressibleDataHasUnderTwoPercentOverhead() {
     try (InProcessServer master =
             InProcessServer.start(compressing("--repl-backlog-size", "64mb"));
         InProcessServer replica = InProcessServer.start(compressing());
@@ -154,7 +154,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void aLinkIsCompressedOnlyIfBothEndsEnableItAtConnectTime() {
+  void bothEndsMustEnableCompressionBeforeConnecting() {
     try (RealRedis first =
             RealRedis.start("--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0");
         InProcessServer master = InProcessServer.start(compressing());
@@ -221,7 +221,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void aCorruptFrameIsReportedAndRequestedAgainWithoutBeingApplied() throws IOException {
+  void aCorruptFrameIsDiscardedAndRequestedAgain() throws IOException {
     byte[] good = Zstd.wrap(directory, Envelope.STREAM, set("a", "1").getBytes(ISO_8859_1));
     byte[] bad = Zstd.frame(directory, set("b", "2").getBytes(ISO_8859_1));
     bad[bad.length - 7] ^= 1;
@@ -252,7 +252,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void l5_aMismatchInAFrameThatWasPartlyAppliedLeadsToAFullSync() throws IOException {
+  void l5_aPartlyAppliedCorruptFrameForcesAFullSync() throws IOException {
     byte[] command = set("a", "1").getBytes(ISO_8859_1);
     ByteArrayOutputStream open = new ByteArrayOutputStream();
     open.writeBytes(Envelope.STREAM.bytes());

@@ -42,14 +42,14 @@ class CompressedRdbTest {
   }
 
   @Test
-  void aCompressedDumpIsLoadedAndSentUncompressedToAStockReplica() throws IOException {
+  void aCompressedDumpIsDecompressedForRedisReplicas() throws IOException {
     Files.write(directory.resolve("dump.rdb"), compressed);
 
     assertServedToStockRedis(InProcessServer.start(directory));
   }
 
   @Test
-  void aCompressedBaseIsLoadedAndSentUncompressedToAStockReplica() throws IOException {
+  void aCompressedAofBaseIsDecompressedForRedisReplicas() throws IOException {
     writeAof(compressed);
 
     assertServedToStockRedis(InProcessServer.start(directory));
@@ -90,7 +90,7 @@ class CompressedRdbTest {
   }
 
   @Test
-  void bytesAfterACompressedBaseAreNotIgnored() throws IOException {
+  void trailingBytesAfterACompressedRdbAreRejected() throws IOException {
     writeAof(Arrays.copyOf(compressed, compressed.length + 20));
 
     assertRefused("the RDB is corrupt (zstd frame at byte " + compressed.length);

@@ -21,7 +21,7 @@ class CompressedSegmentsTest {
   };
 
   @Test
-  void stockRedisResyncsFromCompressedSegmentsAndLoadsTheDirectory() {
+  void stockRedisResyncsFromCompressedSegments() {
     try (InProcessServer master = InProcessServer.start(COMPRESSING);
         RealRedis replica = Followers.stock(master.port())) {
       write(master, "old", 10);
@@ -77,7 +77,7 @@ class CompressedSegmentsTest {
 
   @Test
   @Tag("long")
-  void aDelayedReplicaCompressesOnlyWhatItHasApplied() {
+  void aDelayedReplicaCompressesOnlyAppliedSegments() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start(COMPRESSING)) {
       replica.follow(master.port());

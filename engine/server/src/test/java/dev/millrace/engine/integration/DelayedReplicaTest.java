@@ -39,7 +39,7 @@ class DelayedReplicaTest {
 
   @Test
   @Tag("long")
-  void shouldJournalAtOnceAndApplyWhenItsDelayIsOver() {
+  void shouldAcknowledgeImmediatelyButApplyAfterTheDelay() {
     try (RealRedis master = RealRedis.start("--enable-debug-command", "yes");
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "3")) {
       master.client().text("SET", "base", "v");
@@ -62,7 +62,7 @@ class DelayedReplicaTest {
   }
 
   @Test
-  void shouldStopBeforeAFlushallAndBePromotedWithTheEarlierData() {
+  void shouldRecoverTheDataFromBeforeAFlushall() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", LONG)) {
       follow(replica, master.port());
@@ -103,7 +103,7 @@ class DelayedReplicaTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Simulated
-  void applyUntilShouldSurviveAKillRightAfterItsReply(boolean byTime) {
+  void theStopPointShouldSurviveAnImmediateCrash(boolean byTime) {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica =
         SimulatedServer.start("repl-apply-delay " + LONG, "appendfsync always");
@@ -133,7 +133,7 @@ class DelayedReplicaTest {
 
   @Test
   @Simulated
-  void aForcedShutdownShouldReportThatThePromotionWasNotOnDiskYet() {
+  void aForcedShutdownShouldReportAnUnpersistedPromotion() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay " + LONG);
     master.client().text("SET", "k", "v");
@@ -155,7 +155,7 @@ class DelayedReplicaTest {
 
   @Test
   @Simulated
-  void shouldStopAtApplyUntilTimeAndContinueOnResume() {
+  void shouldPauseAtTheStopTimeUntilResumed() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay " + LONG);
     replica.follow(master);
@@ -186,7 +186,7 @@ class DelayedReplicaTest {
 
   @Test
   @Tag("long")
-  void shouldNeverApplyAPartialTransactionAtAnyUntilOffset() {
+  void aStopOffsetShouldNeverSplitATransaction() {
     long seed = 20261124;
     SplittableRandom random = new SplittableRandom(seed);
     try (InProcessServer master = InProcessServer.start();
@@ -221,7 +221,7 @@ class DelayedReplicaTest {
 
   @Test
   @Simulated
-  void shouldKeepTheDelayAndUntilOffsetAcrossARestart() {
+  void shouldKeepTheDelayAndStopOffsetAcrossARestart() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay 4");
     replica.follow(master);
@@ -252,7 +252,7 @@ class DelayedReplicaTest {
   }
 
   @Test
-  void shouldWriteBasesAtSegmentBoundariesAndServeSubReplicas() {
+  void shouldSupportAofRewritesAndSubReplicas() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica =
             InProcessServer.start("--repl-apply-delay", LONG, "--aof-segment-size", "65536");
@@ -296,7 +296,7 @@ class DelayedReplicaTest {
 
   @Test
   @Tag("long")
-  void l1_shouldMatchTheMastersAofBytesAndDigestAtAnOffset() throws IOException {
+  void l1_shouldHaveTheSameAofAndDataAsTheMaster() throws IOException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "2")) {
       follow(replica, master.port());
@@ -392,7 +392,7 @@ class DelayedReplicaTest {
   }
 
   @Test
-  void anUntilOffsetInThePastShouldBeRejectedOrCleared() {
+  void anOutdatedStopOffsetShouldBeRejectedOrCleared() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", LONG)) {
       follow(replica, master.port());

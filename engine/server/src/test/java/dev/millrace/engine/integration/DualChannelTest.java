@@ -32,7 +32,7 @@ class DualChannelTest {
   @TempDir Path directory;
 
   @Test
-  void l1_aValkeyReplicaShouldGetTheRdbAndTheStreamOnSeparateConnections() {
+  void l1_shouldSendRdbAndStreamOnSeparateConnections() {
     try (InProcessServer master = InProcessServer.start();
         RespClient first = RespClient.connect(master.port())) {
       master.client().text("SET", "before", "v");
@@ -70,7 +70,7 @@ class DualChannelTest {
   }
 
   @Test
-  void aChainedReplicaShouldAnnounceTheSelectedDatabaseInEndoff() {
+  void aChainedReplicaShouldAnnounceTheSelectedDatabase() {
     try (InProcessServer top = InProcessServer.start();
         InProcessServer master = InProcessServer.start()) {
       top.client().text("SELECT", "5");
@@ -116,7 +116,7 @@ class DualChannelTest {
   }
 
   @Test
-  void rdbFilterOnlyFunctionsShouldSendNoKeys() {
+  void aFunctionsOnlyRdbShouldContainNoKeys() {
     try (InProcessServer master = InProcessServer.start();
         RespClient dump = RespClient.connect(master.port())) {
       master.client().text("SET", "key", "v");
@@ -136,7 +136,7 @@ class DualChannelTest {
   }
 
   @Test
-  void aDisconnectRightAfterTheRdbShouldBeRecordedAsDone() {
+  void aDisconnectAfterTheRdbShouldCountAsACompletedSync() {
     try (InProcessServer master = InProcessServer.start()) {
       master.client().text("SET", "key", "v".repeat(100_000));
       for (int i = 0; i < 20; i++) {
@@ -152,7 +152,7 @@ class DualChannelTest {
   }
 
   @Test
-  void aDisconnectDuringTheRdbShouldBeRecordedAsAborted() {
+  void aDisconnectDuringTheRdbShouldCountAsAnAbortedSync() {
     try (InProcessServer master = InProcessServer.start("--repl-transfer-max-rate", "2mb")) {
       // Write more than fits in a socket buffer.
       SplittableRandom random = new SplittableRandom(1);

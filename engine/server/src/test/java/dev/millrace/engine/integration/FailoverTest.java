@@ -21,7 +21,7 @@ class FailoverTest {
   private static final String[] DEBUG = {"--enable-debug-command", "yes"};
 
   @Test
-  void shouldFailOverToAStockReplicaAndBackWithPartialResyncs() {
+  void shouldFailOverToRedisAndBackWithoutFullSyncs() {
     try (InProcessServer ours = InProcessServer.start();
         RealRedis stock = RealRedis.start(DEBUG)) {
       Traffic.set(ours.port(), "before", 100, 700, 100 * 700);
@@ -46,7 +46,7 @@ class FailoverTest {
   }
 
   @Test
-  void shouldFailOverAndBackBetweenMillraceServersWithoutWritesInBetween() {
+  void shouldFailOverAndBackBetweenIdleServers() {
     try (InProcessServer first = InProcessServer.start();
         InProcessServer second = InProcessServer.start()) {
       first.client().text("SET", "k", "v");
@@ -63,7 +63,7 @@ class FailoverTest {
   }
 
   @Test
-  void aTargetThatServesNoStaleDataShouldTakeOver() {
+  void failoverShouldWorkWithServeStaleDataOff() {
     try (InProcessServer first = InProcessServer.start();
         InProcessServer second = InProcessServer.start();
         RealRedis stock = RealRedis.start(DEBUG)) {
@@ -83,7 +83,7 @@ class FailoverTest {
   }
 
   @Test
-  void shouldHoldWritesUntilAbortedAndThenRunThem() throws Exception {
+  void abortingAFailoverShouldResumePausedWrites() throws Exception {
     try (InProcessServer ours = InProcessServer.start();
         RealRedis stock = RealRedis.start(DEBUG)) {
       stock.follow(ours.port());

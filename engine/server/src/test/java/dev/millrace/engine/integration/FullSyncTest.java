@@ -258,7 +258,7 @@ class FullSyncTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
-  void shouldServeTheOldDatasetDuringAFullSyncWithTheSameReplicationId(String appendonly) {
+  void shouldServeTheOldDatasetDuringAFullSync(String appendonly) {
     CountDownLatch second = new CountDownLatch(1);
     CountDownLatch rest = new CountDownLatch(1);
     int half = validRdb.length / 2;
@@ -349,7 +349,7 @@ class FullSyncTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("long")
-  void l5_aReplicaPromotedAfterAFailedLoadShouldStartANewAof(boolean clean) {
+  void l5_promotionAfterAFailedLoadShouldStartANewAof(boolean clean) {
     try (ScriptedMaster master =
             ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("a flipped byte")));
         LiveServer replica =
@@ -461,7 +461,7 @@ class FullSyncTest {
   }
 
   @Test
-  void l5_aRestartFromAnRdbShouldLetReplicasContinueWhenNothingWasLost(@TempDir Path second) {
+  void l5_aLosslessRestartFromRdbShouldAllowPartialResync(@TempDir Path second) {
     try (LiveServer master = LiveServer.start("--appendonly", "no", "--save", "3600 1");
         InProcessServer replica = InProcessServer.start(second, "--appendonly", "no")) {
       master.client().text("SELECT", "5");

@@ -45,7 +45,7 @@ class FunctionsKeptTest {
   }
 
   @Test
-  void librariesShouldBeRecoveredFromTheBaseAndTheSegments() throws Exception {
+  void librariesShouldBeRecoveredFromTheAof() throws Exception {
     try (LiveServer server = LiveServer.start(LOGGED)) {
       load(server.client(), "gone");
       load(server.client(), "before");
@@ -91,7 +91,7 @@ class FunctionsKeptTest {
   }
 
   @Test
-  void stockRedisShouldGetLibrariesByFullSyncStreamAndRdbFile(@TempDir Path directory)
+  void redisShouldReceiveLibrariesByReplicationAndRdb(@TempDir Path directory)
       throws IOException {
     try (InProcessServer master = InProcessServer.start()) {
       load(master.client(), "copied");

@@ -54,7 +54,7 @@ class HungFullSyncTest {
   }
 
   @Test
-  void aReplicaServesItsOtherHistoryAndIsPromotedWithItByASentinelsTransaction() {
+  void sentinelCanPromoteAReplicaDuringAHungSync() {
     RespClient client = replica.client();
     client.text("SET", "old", "data");
     hangWhile("async_loading");
@@ -80,7 +80,7 @@ class HungFullSyncTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aReplicaFollowsAnotherAddressAtOnce(boolean hasKeys) {
+  void replicaofTakesEffectImmediatelyDuringAHungSync(boolean hasKeys) {
     if (hasKeys) {
       replica.client().text("SET", "old", "data");
     }
@@ -93,7 +93,7 @@ class HungFullSyncTest {
   }
 
   @Test
-  void aReplicaWithoutKeysIsNeitherReadNorPromotedDuringAResumedTransfer() {
+  void anEmptyReplicaIsUnavailableDuringAResumedSync() {
     BrokenSync.beginAndBreak(link, BASE_BYTES / 20, replica);
     link.mend();
     await()

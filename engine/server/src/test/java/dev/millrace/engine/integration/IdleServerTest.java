@@ -57,7 +57,7 @@ class IdleServerTest {
   }
 
   @Test
-  void anIdleServerShouldHardlyWakeOnceItsLastWriteIsDurable() {
+  void anIdleServerShouldRarelyWakeUp() {
     try (LiveServer server = LiveServer.start()) {
       long pid = server.infoNumber("server", "process_id");
       server.client().text("SET", "k", "v");
@@ -70,7 +70,7 @@ class IdleServerTest {
   }
 
   @Test
-  void aKeyWithAnExpiryShouldKeepThePeriodicWorkAtItsFullRate() throws Exception {
+  void aKeyWithATtlShouldKeepTheCronAtFullRate() throws Exception {
     try (LiveServer server = LiveServer.start()) {
       long pid = server.infoNumber("server", "process_id");
       awaitIdle(pid);

@@ -91,7 +91,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aReplicaLaggingPastTheRetentionSizeShouldResumeAfterAMasterRestart() {
+  void aLaggingReplicaShouldResumeAfterAMasterRestart() {
     try (InProcessServer master = master();
         SlowLink link = SlowLink.to(master.port(), FAST);
         RealRedis replica = Followers.stock(link.port())) {
@@ -120,7 +120,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aLaggingReplicasSegmentsShouldBeDeletedAfterTheGracePeriod() {
+  void retainedSegmentsShouldBeDeletedAfterTheGracePeriod() {
     try (InProcessServer master = master();
         SlowLink link = SlowLink.to(master.port(), FAST);
         RealRedis _ = Followers.stock(link.port())) {
@@ -169,7 +169,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aReplicaShouldBeSentOnlyWhatTheJournalHasWrittenUnlessTheDiskHangs() throws IOException {
+  void replicationShouldWaitForAofWritesUnlessTheDiskHangs() throws IOException {
     try (InProcessServer master = master();
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitEqual(master, replica);
@@ -189,7 +189,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aReplicaShouldSyncEvenIfNoBaseCanBeWritten() throws IOException {
+  void aReplicaShouldSyncEvenIfTheSnapshotFails() throws IOException {
     try (InProcessServer master = master()) {
       master.client().text("CONFIG", "SET", "repl-ping-replica-period", 3600);
       master.client().text("SELECT", 3);
@@ -226,7 +226,7 @@ class LaggingReplicaTest {
 
   @Test
   @Tag("long")
-  void aStockReplicaShouldResumeAfterEveryCrashOfAMasterUnderLoad() throws Exception {
+  void aRedisReplicaShouldPartiallyResyncAfterMasterCrashes() throws Exception {
     SplittableRandom random = new SplittableRandom(49);
     try (LiveServer master = LiveServer.startLean();
         RealRedis replica = Followers.stock(master.port())) {

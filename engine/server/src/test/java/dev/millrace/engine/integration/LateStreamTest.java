@@ -72,7 +72,7 @@ class LateStreamTest {
 
   @ParameterizedTest
   @EnumSource
-  void aStalledReplicaAndAServerThatLoadsTheAofShouldHaveTheMastersData(LaterPeers peer) {
+  void lateReplayShouldReproduceTheMastersData(LaterPeers peer) {
     try (InProcessServer master = InProcessServer.start();
         RealRedis stock = peer.start();
         LiveServer own = LiveServer.start()) {

@@ -49,7 +49,7 @@ class LaterInfoTest {
   }
 
   @Test
-  void shouldCountRoundsAndPipelines() {
+  void shouldReportEventLoopAndPipelineStatistics() {
     run("CONFIG RESETSTAT");
     run("DEBUG SLEEP 0.02");
     run("PING");
@@ -77,7 +77,7 @@ class LaterInfoTest {
   }
 
   @Test
-  void shouldCountFailedSavesUntilOneSucceeds() throws IOException {
+  void shouldCountConsecutiveFailedSaves() throws IOException {
     // Make saves fail by putting a non-empty directory in the place of dump.rdb.
     Files.createDirectories(server.directory().resolve("dump.rdb/obstacle"));
     for (int failures : List.of(1, 2)) {

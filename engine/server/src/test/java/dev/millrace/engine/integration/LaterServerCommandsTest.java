@@ -71,7 +71,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void aScriptThatWaitsForTheTimeToChangeShouldEnd() {
+  void theTimeCommandShouldAdvanceInsideAScript() {
     assertThat(
             client.text(
                 "EVAL",
@@ -108,7 +108,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void commandLogShouldKeepLargeRequestsAndRepliesButNotThoseInsideScripts() {
+  void commandLogShouldRecordLargeRequestsAndReplies() {
     String value = "v".repeat(1000);
     run("CONFIG SET commandlog-request-larger-than 1029 commandlog-reply-larger-than 1009");
     run("SET k " + value.substring(1));
@@ -143,7 +143,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void anUnknownUnixSocketGroupShouldFailTheStart(@TempDir Path directory) {
+  void startupShouldFailOnAnUnknownUnixSocketGroup(@TempDir Path directory) {
     assertThatThrownBy(() ->
             InProcessServer.start(
                 directory, "--unixsocket", "s", "--unixsocketgroup", "no-such-group"))
@@ -203,7 +203,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void shouldLoadAValkeyAclFileAndNameTheUserInNopermErrors() {
+  void shouldEnforceAValkeyAclFile() {
     assertThat(run("AUTH app secret")).isEqualTo("OK");
 
     assertThat(run("SET a 1"))
@@ -248,7 +248,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void scriptsShouldSupportTheServerTableOsClockAndBlockingCommands() {
+  void scriptsShouldSupportTheNewerLuaApi() {
     String source =
         "return {type(os.clock()), server.call('blpop', 'none', 0), server.call('wait', 1, 0)}";
     client.call(
@@ -269,7 +269,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void aReadShouldNotCountAsUseUnderLeastRecentlyModified() {
+  void readsShouldNotResetIdleTimeUnderLrmEviction() {
     run("SET k v");
     assertThat(run("CONFIG SET maxmemory-policy allkeys-lrm")).isEqualTo("OK");
     client.call(
@@ -296,7 +296,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void aValkeyReplicaShouldGetExpiringFieldsInItsOwnFormat() throws IOException {
+  void aValkeyReplicaShouldGetFieldTtlsInValkeyFormat() throws IOException {
     run("HSETEX h PXAT 4000000000000 FIELDS 1 f v");
     run("HSET h lasting v");
     run("XADD s IDMP p i * a 1");

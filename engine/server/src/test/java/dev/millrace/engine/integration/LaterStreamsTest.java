@@ -96,7 +96,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void xnackOrderAndDeletedPendingEntriesShouldSurviveFailoverAndRestart() {
+  void xnackStateShouldSurviveFailoverAndRestart() {
     deliverThreeOfFour();
     run("XREADGROUP GROUP g c STREAMS s >");
     run("XDEL s 2");
@@ -122,7 +122,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void releasedEntriesShouldNotBelongToTheConsumerWithTheEmptyName() {
+  void aConsumerWithAnEmptyNameShouldNotOwnNackedEntries() {
     deliverThreeOfFour();
     run("XNACK s g FAIL IDS 1 2");
 
@@ -153,7 +153,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void xsetidBelowADeletedEntryShouldBeAcceptedFromAMasterOrTheAof() {
+  void aReplicatedXsetidMayGoBelowADeletedEntry() {
     try (InProcessServer master = InProcessServer.start("--redis-version", "7.0")) {
       server.follow(master.port());
       Followers.awaitLink(server);
@@ -183,7 +183,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void readingTheHistoryOfAConsumerShouldNotCountAsAChange() {
+  void rereadingPendingEntriesShouldNotCountAsAChange() {
     deliverThreeOfFour();
     long before = server.infoNumber("persistence", "rdb_changes_since_last_save");
 
@@ -193,7 +193,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void aBlockedReaderShouldClaimAnEntryOnceItIsIdle() {
+  void aBlockedReaderShouldClaimEntriesThatBecomeIdle() {
     deliverThreeOfFour();
     run("XREADGROUP GROUP g c STREAMS s >");
 
@@ -201,7 +201,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void aDuplicateShouldBeRecognizedOnAPromotedReplicaAndAfterARestart() {
+  void xaddDeduplicationShouldSurviveFailoverAndRestart() {
     run("XADD s 1 a 0");
     run("XCFGSET s IDMP-DURATION 86400 IDMP-MAXSIZE 2");
     String evicted = run("XADD s IDMP p zero * a 1");
@@ -232,7 +232,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void idempotencyStateShouldSurviveRestoreAndStayLoadableByRedis70() {
+  void xaddDeduplicationShouldSurviveDumpAndRestore() {
     run("XADD s 1 a 0");
     run("XCFGSET s IDMP-DURATION 86400 IDMP-MAXSIZE 7");
     String named = run("XADD s IDMP p one * a 1");

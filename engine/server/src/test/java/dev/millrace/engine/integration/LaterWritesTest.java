@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class LaterWritesTest {
   @Test
-  void l5_masterReplicasAndRestartShouldAgreeAfterCommandsThatRedis7Lacks() throws Exception {
+  void l5_newerWriteCommandsShouldReplicateAndPersist() throws Exception {
     new LaterWrites(DifferentialTest.SEED).run(4, true);
   }
 
   @Test
   @Tag("long")
-  void l5_masterReplicasAndRestartShouldAgreeInALongRun() throws Exception {
+  void l5_newerWriteCommandsShouldReplicateAndPersistInALongRun() throws Exception {
     new LaterWrites(DifferentialTest.SEED + 1).run(100, true);
   }
 }

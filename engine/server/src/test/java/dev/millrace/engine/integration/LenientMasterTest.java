@@ -91,7 +91,7 @@ class LenientMasterTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"7.0", "7.4"})
-  void l5_aReplicaShouldAcceptLenientSyntaxFromItsMasterAndItsAof(String version)
+  void l5_shouldAcceptLenientSyntaxInReplicatedCommands(String version)
       throws IOException {
     byte[] emptyRdb;
     try (RealRedis redis = RealRedis.start()) {
@@ -133,7 +133,7 @@ class LenientMasterTest {
   }
 
   @Test
-  void aClientShouldStillGetTheErrorsOfRedis() {
+  void shouldRejectLenientSyntaxFromClients() {
     try (InProcessServer server = InProcessServer.start("--redis-version", "7.4")) {
       for (Form form : FORMS.stream().filter(each -> each.master == VALKEY_9).toList()) {
         Object[] call = words(form.writes.substring(HASH.length()), form);

@@ -168,7 +168,7 @@ class LogResyncTest {
 
   @Test
   @Tag("long")
-  void l7_aSlowReplicaShouldBeServedFromDiskWithoutDisconnectOrMemoryGrowth() throws Exception {
+  void l7_aSlowReplicaShouldBeServedFromDisk() throws Exception {
     long burst = 96 * MEGABYTE;
     int valueBytes = 32 * 1024;
     try (LiveServer master = LiveServer.startWithResidentHeap(192, SMALL);

@@ -54,7 +54,7 @@ class LostMasterTest {
   }
 
   @Test
-  void theReplicaShouldKeepItsDataWhileASentinelGuardIsActive() {
+  void theReplicaShouldKeepItsDataWhileWaitingForSentinel() {
     try (RespClient sentinel = RespClient.connect(replica.port())) {
       sentinel.text("MILLRACE", "GUARD", "60000");
       loseData();
@@ -73,7 +73,7 @@ class LostMasterTest {
 
   @Test
   @Tag("long")
-  void theReplicaShouldSyncOnceTheSentinelGuardTimesOut() {
+  void theReplicaShouldSyncWhenTheWaitForSentinelTimesOut() {
     try (RespClient sentinel = RespClient.connect(replica.port())) {
       sentinel.text("MILLRACE", "GUARD", "1500");
       loseData();

@@ -48,7 +48,7 @@ class ManyReturnsTest {
   }
 
   @Test
-  void replicasShouldQueueForTransferThreadsAndAllResyncFromTheAof() {
+  void replicasShouldQueueWhenAllTransferThreadsAreBusy() {
     List<RespClient> replicas = new ArrayList<>();
     try (InProcessServer master =
         InProcessServer.start(

@@ -97,7 +97,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void l5_aReplicaThatTookWritesAsAMasterShouldNotSilentlyDiverge() throws IOException {
+  void l5_aReplicaWithLocalWritesShouldNotSilentlyDiverge() throws IOException {
     try (InProcessServer master = master()) {
       try (InProcessServer replica = start("replica", FOLLOWS)) {
         master.client().text("SET", "k", "v");
@@ -115,7 +115,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void anOldMasterThatOnlyGotPublishCommandsShouldRejoinWithoutAFullSync() throws IOException {
+  void publishingOnAnOldMasterShouldNotForceAFullSync() throws IOException {
     try (RealRedis promoted = stock()) {
       try (InProcessServer master = master()) {
         master.client().text("SET", "k", "v");

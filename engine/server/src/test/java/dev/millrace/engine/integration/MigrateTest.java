@@ -115,7 +115,7 @@ class MigrateTest {
   }
 
   @Test
-  void shouldReuseItsConnectionAndReplaceOneThatWasClosed() {
+  void shouldReuseTheTargetConnectionUntilClosed() {
     RespClient there = redis.client();
     long before = redis.infoNumber("stats", "total_connections_received");
     assertThat(client.text("MIGRATE", "127.0.0.1", port, "string", "0", "5000")).isEqualTo("OK");
@@ -127,7 +127,7 @@ class MigrateTest {
   }
 
   @Test
-  void shouldBlockAllWritesToAMigratingKeyButServeOtherKeys() throws Exception {
+  void shouldBlockWritesOnlyToTheMigratingKey() throws Exception {
     List<List<String>> writes =
         List.of(
             List.of("RPUSH", "list", "direct"),

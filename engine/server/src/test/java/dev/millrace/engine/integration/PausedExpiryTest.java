@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class PausedExpiryTest {
   @Test
-  void l5_aWriteToAnExpiredKeyAfterThePauseShouldReachTheReplica() {
+  void l5_aWriteToAnExpiredKeyShouldReplicateDespiteClientPause() {
     try (InProcessServer master = InProcessServer.start("--repl-diskless-sync-delay", "0");
         InProcessServer replica = InProcessServer.start()) {
       replica.follow(master.port());

@@ -202,7 +202,7 @@ class RdbChannelTest {
   }
 
   @Test
-  void losingTheMainChannelDuringTheLoadShouldNotCauseAnotherFullSync() {
+  void losingTheMainChannelShouldNotRestartTheSync() {
     CountDownLatch hold = new CountDownLatch(1);
     try (ScriptedMaster master =
             ScriptedMaster.start(

@@ -297,7 +297,7 @@ class ReplicaTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("long")
-  void shouldPartiallyResyncAfterRepeatedRestartsWithTheMasterUnreachable(boolean clean) {
+  void shouldPartiallyResyncAfterSeveralOfflineRestarts(boolean clean) {
     try (RealRedis master = RealRedis.start(DEBUG);
         LiveServer replica = LiveServer.start("--replicaof", "127.0.0.1 " + master.port())) {
       master.client().text("SET", "before", "1");
@@ -376,7 +376,7 @@ class ReplicaTest {
   }
 
   @Test
-  void l1_aChainOfServersShouldHoldTheSameBytesAtTheSameOffsets() throws IOException {
+  void l1_chainedServersShouldHaveIdenticalAofBytes() throws IOException {
     try (InProcessServer first = InProcessServer.start("--aof-segment-size", "64kb");
         InProcessServer second = InProcessServer.start("--aof-segment-size", "128kb");
         RealRedis third = RealRedis.start(DEBUG);

@@ -41,7 +41,7 @@ class ReplicationRoundsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"RMR", "MRM", "MMM"})
-  void shouldConvergeWithoutFullSyncsAcrossDisconnectsRestartsAndPromotions(String kinds)
+  void shouldRecoverFromFaultsWithoutFullSyncs(String kinds)
       throws Exception {
     try (ReplicationChain chain = new ReplicationChain(kinds, AMPLE_BACKLOG)) {
       for (int round = 1; round <= ROUNDS; round++) {
@@ -66,7 +66,7 @@ class ReplicationRoundsTest {
    */
   @ParameterizedTest
   @ValueSource(strings = "RRR")
-  void stockServersAloneShouldNeedFullSyncsInTheSameRounds(String kinds) {
+  void aRedisOnlyChainShouldNeedFullSyncs(String kinds) {
     try (ReplicationChain chain = new ReplicationChain(kinds, DEFAULT_BACKLOG)) {
       for (int round = 1; round <= ROUNDS; round++) {
         playRound(chain, round);

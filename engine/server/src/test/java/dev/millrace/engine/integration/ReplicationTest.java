@@ -55,7 +55,7 @@ class ReplicationTest {
   }
 
   @Test
-  void l1_aReplyShouldNeverEnterAReplicasStream() throws IOException {
+  void l1_repliesShouldNeverEnterTheReplicationStream() throws IOException {
     // Suppress the master's periodic PING, which would appear in the stream.
     try (LiveServer master = LiveServer.start("--repl-ping-replica-period", "3600")) {
       for (String command : List.of("PING", "GET k", "CLIENT REPLY ON", "NO SUCH")) {
@@ -144,7 +144,7 @@ class ReplicationTest {
   }
 
   @Test
-  void concurrentFullSyncsShouldShareOneBase() {
+  void concurrentFullSyncsShouldShareOneSnapshot() {
     try (LiveServer master = LiveServer.start()) {
       Traffic.set(master.port(), "key", 3000, 1000, 3_000_000);
       try (RealRedis first = Followers.stock(master.port());

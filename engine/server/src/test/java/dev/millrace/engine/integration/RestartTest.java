@@ -36,7 +36,7 @@ class RestartTest {
   };
 
   @Test
-  void aCleanRestartShouldKeepDataAndExpiryAndContinueTheHistory() {
+  void aCleanRestartShouldKeepDataAndReplicationOffset() {
     try (InProcessServer server = InProcessServer.start(SMALL)) {
       fill(server);
       String digest = server.digest();
@@ -59,7 +59,7 @@ class RestartTest {
   }
 
   @Test
-  void aRestartShouldReplayOnlyCommandsAfterTheLatestBase() throws Exception {
+  void aRestartShouldReplayOnlyCommandsAfterTheLatestSnapshot() throws Exception {
     try (LiveServer server = LiveServer.start(SMALL)) {
       fill(server);
       rewriteAof(server);
@@ -91,7 +91,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void anAofCreatedFromAnRdbFileShouldHaveABaseBeforeTheFirstWrite() throws Exception {
+  void aNewAofShouldIncludeTheDataLoadedFromRdb() throws Exception {
     SimulatedServer server = SimulatedServer.start("appendonly no");
     server.client().text("SET", "old", "1");
     server.client().text("SAVE");
@@ -225,7 +225,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void aBackgroundSaveThatFailsShouldStopWritesUntilOneSucceeds() {
+  void aFailedBgsaveShouldStopWritesUntilASaveSucceeds() {
     SimulatedServer server = SimulatedServer.start("appendonly no", "save 3600 1");
     RespClient client = server.client();
     client.text("SET", "k", "v");
@@ -294,7 +294,7 @@ class RestartTest {
   }
 
   @Test
-  void aCorruptSealedSegmentShouldFailStartupWithFileAndOffset(@TempDir Path directory)
+  void startupShouldFailOnACorruptSegment(@TempDir Path directory)
       throws Exception {
     Path segment;
     try (InProcessServer server = InProcessServer.start(directory, SMALL)) {

@@ -94,7 +94,7 @@ class ResumedFullSyncTest {
   }
 
   @Test
-  void aBaseIsResumedAfterEachBreakAndARestartLoadsIt() throws IOException {
+  void aFullSyncResumesAfterEachDisconnect() throws IOException {
     InProcessServer master = start("master");
     InProcessServer replica = start("replica");
     SlowLink link = fill(master);
@@ -123,7 +123,7 @@ class ResumedFullSyncTest {
     "--repl-compression zstd,--repl-compression zstd --repl-rdb-channel no",
     "'',--repl-apply-delay 1"
   })
-  void aBaseIsResumedUnderEverySetting(String ofMaster, String ofReplica) throws IOException {
+  void aFullSyncResumesInEveryConfiguration(String ofMaster, String ofReplica) throws IOException {
     InProcessServer master = start("master", words(ofMaster));
     InProcessServer replica = start("replica", words(ofReplica));
     replica.client().text("SET", "old", "data");
@@ -133,7 +133,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void aBaseIsResumedOverTls() throws Exception {
+  void aFullSyncResumesOverTls() throws Exception {
     Certificates certificates = new Certificates(root.resolve("certificates"));
     int port = ServerProcess.freePort();
     InProcessServer master =
@@ -148,7 +148,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void aReplicaInAChainResumesFromTheReplicaBeforeIt() throws IOException {
+  void aFullSyncResumesBetweenChainedReplicas() throws IOException {
     InProcessServer master = start("master");
     InProcessServer middle = start("middle");
     InProcessServer last = start("last");
@@ -174,7 +174,7 @@ class ResumedFullSyncTest {
   }
 
   @Test
-  void aBaseIsResumedThroughRewritesAndRestartsOfBothEnds() throws IOException {
+  void aFullSyncResumesAfterAofRewritesAndRestarts() throws IOException {
     InProcessServer master = start("master");
     InProcessServer replica = start("replica");
     SlowLink link = fill(master);
@@ -196,7 +196,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void aBaseIsResumedAfterEitherEndWasKilled() {
+  void aFullSyncResumesAfterEitherServerCrashes() {
     LiveServer master = own(LiveServer.start());
     LiveServer replica = own(LiveServer.start());
     SlowLink link = fill(master);
@@ -217,7 +217,7 @@ class ResumedFullSyncTest {
   }
 
   @Test
-  void l5_aBaseThatWasReplacedAtTheSameOffsetIsNotMixedWithTheOldOne() throws IOException {
+  void l5_aFullSyncStartsOverIfTheSnapshotWasReplaced() throws IOException {
     InProcessServer master = start("master", "--repl-ping-replica-period", "3600");
     InProcessServer replica = start("replica");
     SlowLink link = fill(master);
@@ -242,7 +242,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void l5_aFailoverInTheMiddleStartsAgain() throws IOException {
+  void l5_aFullSyncStartsOverAfterAFailover() throws IOException {
     InProcessServer master = start("master");
     InProcessServer successor = start("successor");
     InProcessServer replica = start("replica");
@@ -262,7 +262,7 @@ class ResumedFullSyncTest {
   }
 
   @Test
-  void l5_aPartThatWasCorruptedOnDiskIsNeverInstalled() throws IOException {
+  void l5_aCorruptPartialRdbIsNeverInstalled() throws IOException {
     // Disable the RDB checksum, so that only the verification of resumed transfers can detect the
     // corruption.
     InProcessServer master = start("master", "--rdbchecksum", "no");
@@ -287,7 +287,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void aPartialResyncWinsAndThePartIsDeleted() throws IOException {
+  void aPartialResyncDeletesTheIncompleteRdb() throws IOException {
     InProcessServer first = start("first");
     InProcessServer other = start("other");
     InProcessServer replica = start("replica");
@@ -306,7 +306,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void aStockMasterSendsAWholeDatasetToAReplicaThatHoldsAPart() throws IOException {
+  void aFullSyncStartsOverWithARedisMaster() throws IOException {
     InProcessServer master = start("master");
     InProcessServer replica = start("replica");
     RealRedis stock =
@@ -322,7 +322,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void aReplicaThatNeverReturnsKeepsItsBaseOnlyForTheGrace() throws IOException {
+  void anAbandonedSnapshotIsDeletedAfterTheGracePeriod() throws IOException {
     InProcessServer master = start("master");
     beginAndBreak(fill(master), BASE_BYTES / 2, start("replica"));
     writePeak(master);
@@ -335,7 +335,7 @@ class ResumedFullSyncTest {
   }
 
   @Test
-  void aMalformedOfferIsRefused() throws IOException {
+  void aMalformedResumeRequestIsRefused() throws IOException {
     assertThat(start("master").client().wire("REPLCONF", "resume-base", "base-7.rdb:3"))
         .startsWith("-ERR REPLCONF resume-base takes");
   }
@@ -343,7 +343,7 @@ class ResumedFullSyncTest {
   @Test
   @Tag("long")
   @Timeout(900)
-  void aLinkThatBreaksAfterEachTenthCostsOneSnapshotAndLittleMoreThanTheBase() {
+  void tenDisconnectsCauseLittleExtraTraffic() {
     long bytes = Long.getLong("millrace.baseMegabytes", 1024) << 20;
     LiveServer master = own(LiveServer.startFast("--auto-aof-rewrite-percentage", "0"));
     LiveServer replica = own(LiveServer.startFast());

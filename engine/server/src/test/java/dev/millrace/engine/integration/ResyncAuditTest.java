@@ -112,7 +112,7 @@ class ResyncAuditTest {
   }
 
   @Test
-  void shouldRecordRequestAvailableRangesOutcomeAndBytesForEachResync() {
+  void shouldRecordTheDetailsOfEachResync() {
     String id;
     try (InProcessServer master = InProcessServer.start(directory, "--repl-backlog-size", "16kb")) {
       RespClient client = master.client();

@@ -48,7 +48,7 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void aMasterShouldTimeOutASilentReplicaAndPartiallyResyncItLater() throws Exception {
+  void aMasterShouldTimeOutASilentReplica() throws Exception {
     try (LiveServer master = LiveServer.start(TIMEOUT);
         SlowLink link = SlowLink.to(master.port(), FAST);
         RealRedis replica = Followers.stock(link.port(), "--repl-timeout", "4")) {
@@ -84,7 +84,7 @@ class SilentLinkTest {
 
   @Test
   @Tag("long")
-  void aReplicaShouldTimeOutASilentMasterAndPartiallyResyncLater() throws Exception {
+  void aReplicaShouldTimeOutASilentMaster() throws Exception {
     try (RealRedis master =
             RealRedis.start("--enable-debug-command", "yes", "--repl-timeout", "4");
         SlowLink link = SlowLink.to(master.port(), FAST);

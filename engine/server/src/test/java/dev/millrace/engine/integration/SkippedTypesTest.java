@@ -67,7 +67,7 @@ class SkippedTypesTest {
   }
 
   @Test
-  void anRdbShouldLoadOnlyWithSkippingEnabledAndBeKeptAsABackup() throws IOException {
+  void anRdbWithUnsupportedTypesShouldRequireSkipping() throws IOException {
     try (RealRedis redis = source()) {
       run(redis, "SAVE");
       Files.copy(redis.directory().resolve("dump.rdb"), directory.resolve("dump.rdb"));
@@ -111,7 +111,7 @@ class SkippedTypesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0", "1"})
-  void l5_aReplicaShouldSkipOnlyUnsupportedKeysAcrossRestartAndPromotion(String delay) {
+  void l5_aReplicaShouldSkipOnlyUnsupportedKeys(String delay) {
     try (RealRedis master = source();
         InProcessServer replica =
             InProcessServer.start(

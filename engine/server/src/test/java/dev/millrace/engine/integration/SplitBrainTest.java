@@ -91,7 +91,7 @@ class SplitBrainTest {
 
   @Test
   @Tag("long")
-  void aMasterPausedDuringFailoverShouldRejectWritesWithinMinReplicasMaxLag() throws Exception {
+  void anOldMasterShouldRejectWritesAfterMinReplicasMaxLag() throws Exception {
     try (LiveServer old =
             LiveServer.start(
                 "--min-replicas-to-write",

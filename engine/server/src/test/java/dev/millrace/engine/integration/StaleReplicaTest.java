@@ -51,7 +51,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void aReplicaThatFallsBehindIsStaleForEveryDecisionAndSoIsItsOwnReplica() {
+  void aLaggingReplicaAndItsSubReplicaAreStale() {
     try (InProcessServer master =
             InProcessServer.start("--replica-max-staleness", "2", "--min-replicas-max-lag", "2");
         SlowLink link = SlowLink.to(master.port(), FAST);
@@ -89,7 +89,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void theAgeUnderAStockMasterSurvivesARestartOfTheReplica() {
+  void theDataAgeSurvivesAReplicaRestart() {
     try (RealRedis master =
             RealRedis.start("--repl-diskless-sync-delay", "0", "--repl-backlog-size", "16mb");
         SlowLink link = SlowLink.to(master.port(), FAST);
@@ -116,7 +116,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void aCatchUpUnderALowRateLimitBeginsBeforeTheLinkTimesOut() {
+  void aThrottledResyncStartsBeforeTheLinkTimesOut() {
     try (InProcessServer master = InProcessServer.start("--repl-backlog-size", "16kb");
         InProcessServer replica = replicaOf(master.port(), "--appendonly", "yes")) {
       awaitCurrent(master, replica);
@@ -135,7 +135,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void theAgeBecomesUnknownIfAStockMasterRefusesInfo() {
+  void theDataAgeIsUnknownIfARedisMasterDeniesInfo() {
     try (RealRedis master = RealRedis.start("--repl-diskless-sync-delay", "0")) {
       master
           .client()
@@ -153,7 +153,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void aMillraceMasterTellsTheAgeToAUserWithoutInfo() {
+  void aMillraceMasterReportsDataAgeWithoutInfoPermission() {
     try (InProcessServer master = InProcessServer.start()) {
       master.client().text("ACL", "SETUSER", "r", "on", ">p", "+ping", "+psync", "+replconf");
       try (InProcessServer replica =
@@ -167,7 +167,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void aDelayedReplicaServesReadsAndCountsForMinReplicasButReportsItsAge() {
+  void aDelayedReplicaIsNotTreatedAsStale() {
     try (InProcessServer master = InProcessServer.start("--min-replicas-max-lag", "2");
         InProcessServer replica =
             replicaOf(master.port(), "--appendonly", "yes", "--repl-apply-delay", "3600")) {
@@ -183,7 +183,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void aFailoverPassesOverAReplicaThatCouldNotAcceptWrites() {
+  void failoverSkipsAReplicaThatCannotAcceptWrites() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer small = replicaOf(master.port(), "--maxmemory", "1")) {
       master.client().text("SET", "a", 1);

@@ -28,7 +28,7 @@ class StalledReplicaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "epoll", "nio"})
-  void theMasterShouldKeepServingWhicheverSideCloses(String transport) {
+  void theMasterShouldKeepServingAfterAStalledReplicaDisconnects(String transport) {
     try (InProcessServer master =
         InProcessServer.start("--io-transport", transport, "--repl-backlog-size", "64mb")) {
       for (boolean masterCloses : new boolean[] {true, false}) {

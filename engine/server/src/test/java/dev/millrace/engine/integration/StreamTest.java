@@ -36,7 +36,7 @@ class StreamTest {
   };
 
   @Test
-  void l1_segmentsShouldHoldTheBytesReplicasReceiveAtTheSameOffsets() throws Exception {
+  void l1_aofSegmentsShouldMatchTheBytesSentToReplicas() throws Exception {
     try (InProcessServer master = InProcessServer.start(SMALL);
         SlowLink link = SlowLink.to(master.port(), 4L << 30);
         RawReplica near = RawReplica.psync(master.port());

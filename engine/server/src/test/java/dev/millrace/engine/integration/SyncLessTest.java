@@ -26,7 +26,7 @@ class SyncLessTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
-  void shouldStartEmptyAndCountCommandsThatFailOnMissingKeys() {
+  void shouldStartEmptyAndReceiveOnlyNewWrites() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-sync-less", "yes")) {
       RespClient client = master.client();
@@ -102,7 +102,7 @@ class SyncLessTest {
   }
 
   @Test
-  void l5_aPromotedSyncLessReplicaShouldDropItsMastersReplicationId() {
+  void l5_promotionShouldDiscardTheOldReplicationId() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-sync-less", "yes")) {
       master.client().text("SET", "old", "v");
@@ -122,7 +122,7 @@ class SyncLessTest {
    * Promotion must therefore recreate the AOF.
    */
   @Test
-  void aPromotedSyncLessReplicaShouldPersistItsWritesBeforeShutdown() {
+  void writesAfterPromotionShouldSurviveARestart() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica =
             InProcessServer.start("--repl-sync-less", "yes", "--rdb-key-save-delay", "100000")) {
@@ -144,7 +144,7 @@ class SyncLessTest {
   }
 
   @RepeatedTest(5)
-  void shouldShutDownCleanlyWhileItsAofIsBeingRecreated(@TempDir Path directory) {
+  void shouldShutDownCleanlyWhileRecreatingTheAof(@TempDir Path directory) {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start(directory, "--repl-sync-less", "yes")) {
       replica.follow(master.port());
@@ -154,7 +154,7 @@ class SyncLessTest {
   }
 
   @Test
-  void shouldFallBackToAFullSyncWithAStockMasterAndLogTheReason() {
+  void shouldFallBackToAFullSyncWithARedisMaster() {
     try (RealRedis master = RealRedis.start("--enable-debug-command", "yes");
         LiveServer replica = LiveServer.start("--repl-sync-less", "yes")) {
       master.client().text("SET", "old", "v");

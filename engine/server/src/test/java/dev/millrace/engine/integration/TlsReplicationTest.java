@@ -48,7 +48,7 @@ class TlsReplicationTest {
   }
 
   @Test
-  void l1_baseSegmentsAndLiveStreamShouldArriveEncryptedAndUnchanged() throws Exception {
+  void l1_replicatedDataShouldArriveEncryptedAndUnchanged() throws Exception {
     int port = ServerProcess.freePort();
     int replicaPort = ServerProcess.freePort();
     try (InProcessServer master = start(directory, port);
@@ -121,7 +121,7 @@ class TlsReplicationTest {
 
   @Test
   @Tag("long")
-  void migrateShouldUseTlsAndPromotionShouldNotWaitForAHungMaster() throws Exception {
+  void migrateAndPromotionShouldWorkWithTls() throws Exception {
     int port = ServerProcess.freePort();
     String[] cluster = {
       "--tls-replication", "yes", "--tls-cluster", "yes", "--enable-debug-command", "yes"

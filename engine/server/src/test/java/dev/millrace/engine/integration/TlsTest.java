@@ -79,7 +79,7 @@ class TlsTest {
   @ParameterizedTest
   @ValueSource(strings = {"auto", "epoll", "nio"})
   @Tag("long")
-  void shouldServeStockClientsAsOverTcp(String transport) throws Exception {
+  void shouldServeRedisCliAndRedisBenchmark(String transport) throws Exception {
     try (InProcessServer server =
         serve("--port", "0", "--io-transport", transport, "--tls-engine", "boringssl")) {
       assertThat(server.port()).isEqualTo(port);
@@ -143,7 +143,7 @@ class TlsTest {
   }
 
   @Test
-  void shouldAcceptAnScryptEncryptedRsaPssKey() throws Exception {
+  void shouldAcceptAnRsaPssKeyEncryptedWithScrypt() throws Exception {
     Path both =
         Path.of(Objects.requireNonNull(TlsTest.class.getResource("/keys/rsa-pss.pem")).toURI());
     String[] identity = {"--tls", "--cacert", both.toString()};
@@ -339,7 +339,7 @@ class TlsTest {
   }
 
   @Test
-  void shouldReportItsEngineAndChangeItWithoutClosingConnections() throws Exception {
+  void changingTheTlsEngineShouldKeepConnectionsOpen() throws Exception {
     try (InProcessServer server = serve("--tls-engine", "boringssl");
         RespClient before = connect()) {
       assertThat(before.text("INFO", "server")).contains("tls_engine:boringssl\r\n");
@@ -411,7 +411,7 @@ class TlsTest {
 
   @Test
   @Tag("long")
-  void l7_stalledHandshakesShouldUseLittleMemoryAndNotBlockOtherClients() throws Exception {
+  void l7_stalledHandshakesShouldUseLittleMemory() throws Exception {
     byte[] hello = clientHello();
     List<byte[]> beginnings =
         List.of(

@@ -52,7 +52,7 @@ class TransferFaultsTest {
   };
 
   @Test
-  void l1_aTransferBrokenAtAnyByteShouldResumeAfterTheLastCompleteCommand() throws Exception {
+  void l1_aTransferShouldResumeAfterADisconnectAtAnyByte() throws Exception {
     SplittableRandom random = new SplittableRandom(SEED);
     try (InProcessServer master = InProcessServer.start(SMALL)) {
       Traffic.set(master.port(), "key", 3000, 1500, 6 * MEGABYTE);

@@ -52,7 +52,7 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void theReplacedDatasetIsAFileThatRedisLoads(@TempDir Path elsewhere) throws IOException {
+  void theReplacedDatasetIsSavedAsAnRdbFile(@TempDir Path elsewhere) throws IOException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--appendonly", "yes")) {
       master.client().text("SET", "theirs", 1);
@@ -71,7 +71,7 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void aFullSyncOfTheSameHistorySavesNothing() throws IOException {
+  void aFullSyncFromTheSameMasterCreatesNoBackup() throws IOException {
     try (RealRedis master =
             RealRedis.start("--repl-diskless-sync-delay", "0", "--repl-backlog-size", "16kb");
         InProcessServer replica =
@@ -92,7 +92,7 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void l7_onlyTheLargestAndTheNewestFilesAreKept() throws IOException {
+  void l7_onlyTheLargestAndNewestBackupsAreKept() throws IOException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-keep-replaced-datasets", "2")) {
       replica
@@ -116,7 +116,7 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void aDelayedReplicaAppliesWhatItHasReceivedBeforeItIsSaved() throws IOException {
+  void theBackupOfADelayedReplicaIncludesPendingWrites() throws IOException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica =
             InProcessServer.start("--appendonly", "yes", "--repl-apply-delay", "3600")) {
@@ -137,7 +137,7 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void theFullSyncWaitsWhileTheFileCannotBeWritten() throws IOException {
+  void theFullSyncWaitsIfTheBackupFails() throws IOException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--appendonly", "yes", "--save", "")) {
       replica.client().text("SET", "ours", 1);
@@ -155,7 +155,7 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void aWatchedReplicaWaitsForAFailoverHoweverManyKeysTheOtherServerHas() {
+  void aSentinelMonitoredReplicaWaitsForAFailover() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start()) {
       master.client().text("SET", "ours", 1);

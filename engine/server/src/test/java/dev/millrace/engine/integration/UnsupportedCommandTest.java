@@ -77,7 +77,7 @@ class UnsupportedCommandTest {
         "MULTI;SET k half;" + LATER_OPTION + ";EXEC",
         "MULTI;SET k half;SET k;EXEC"
       })
-  void l5_aReplicaShouldStopAtAnUnsupportedCommandAndAllowOnlyManualPromotion(String commands) {
+  void l5_aReplicaShouldStopAtAnUnsupportedCommand(String commands) {
     try (ScriptedMaster master = sending(GOOD + ";" + commands + ";SET k later");
         InProcessServer replica = InProcessServer.start()) {
       replicateUntilStuck(replica, master);
@@ -92,7 +92,7 @@ class UnsupportedCommandTest {
 
   @Test
   @Tag("long")
-  void l5_skipUnsupportedTypesShouldNotSkipACommandThatMayChangeAKeptKey() {
+  void l5_shouldNotSkipCommandsThatMayChangeSupportedKeys() {
     String skipped =
         GOOD
             + ";FT.CREATE i SCHEMA f TEXT;TS.ADD series 1 1;FT.DROPINDEX i"
@@ -112,7 +112,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void aFullSyncWithAnUnsupportedTypeShouldNameItAndKeepTheDataset() {
+  void anUnsupportedTypeShouldAbortAFullSync() {
     ByteArrayOutputStream rdb = new ByteArrayOutputStream();
     rdb.writeBytes("REDIS0014".getBytes(StandardCharsets.US_ASCII));
     // A Redis 8.8 array under the key "k", the EOF opcode, and a zero checksum.
@@ -134,7 +134,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_theStuckStateShouldSurviveARestartUntilManualPromotion() {
+  void l5_aStuckReplicaShouldStayStuckAfterARestart() {
     try (InProcessServer replica = InProcessServer.start()) {
       int port;
       try (ScriptedMaster master = sending(GOOD + ";" + LATER_OPTION)) {
@@ -187,7 +187,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_anRdbWithAPartiallyAppliedTransactionShouldNotAllowPartialResync() {
+  void l5_anInconsistentRdbShouldNotAllowPartialResync() {
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
         InProcessServer replica = InProcessServer.start("--appendonly", "no")) {
       replicateUntilStuck(replica, master);
@@ -201,7 +201,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void anUnsupportedCommandShouldAbortAnImportAndLeaveTheAofUnchanged() throws IOException {
+  void anUnsupportedCommandShouldAbortAnAofImport() throws IOException {
     Path aof = Files.createDirectory(directory.resolve("appendonlydir"));
     Files.writeString(
         aof.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.incr.aof seq 1 type i\n");
@@ -216,7 +216,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void aFailedWriteShouldAbortAnImportOrStayReportedIfSkipped() throws IOException {
+  void anAofImportShouldReportFailedWrites() throws IOException {
     Files.write(
         directory.resolve("appendonly.aof"),
         bytes(GOOD + ";MULTI;INCR k;SET a b;EXEC;TS.ADD series 1 1"));
@@ -237,7 +237,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_aReplicaOnWhichAWriteFailsShouldNotBePromotedUntilAFullSync() {
+  void l5_aFailedReplicatedWriteShouldPreventPromotion() {
     try (ScriptedMaster master = sending(GOOD + ";INCR k;SET k later");
         InProcessServer replica = InProcessServer.start()) {
       replica.follow(master.port());
@@ -272,7 +272,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void shouldLoadAnAofInWhichAnEarlierReleaseStoredAnUnsupportedCommand() throws IOException {
+  void shouldLoadOlderMillraceAofsWithUnsupportedCommands() throws IOException {
     try (InProcessServer server = InProcessServer.start(directory)) {
       server.client().call("SET", "k", "old");
       server.stop();

@@ -47,7 +47,7 @@ class YearOfUseTest {
       int day, long residentBytes, long mappings, long descriptors, long threads, long diskBytes) {}
 
   @Test
-  void memoryMappingsDescriptorsThreadsAndDiskUsageShouldNotGrow() throws Exception {
+  void resourceUsageShouldNotGrowOverTime() throws Exception {
     List<Footprint> days = new ArrayList<>();
     try (LiveServer master = LiveServer.startWithResidentHeap(192, SETTINGS);
         RealRedis replica = Followers.stock(master.port())) {

@@ -218,7 +218,7 @@ class ClientMemoryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"CLIENT KILL TYPE normal", "CONFIG SET maxmemory-clients 1mb"})
-  void l7_aClientThatQuitsWithoutReadingItsRepliesCanStillBeRemoved(String remedy) {
+  void l7_aQuittingClientWithUnreadRepliesCanBeKilled(String remedy) {
     try (InProcessServer server = start();
         RespClient silent = RespClient.connect(server.port(), 4096)) {
       server.client().call("SET", "k", new byte[20_000]);

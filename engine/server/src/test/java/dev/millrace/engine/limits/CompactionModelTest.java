@@ -49,7 +49,7 @@ class CompactionModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldChangeNeitherRepliesNorSnapshots(long seed) throws Exception {
+  void compactionShouldNotChangeRepliesOrSnapshots(long seed) throws Exception {
     try (Twins twins = new Twins(seed)) {
       twins.run();
     }
@@ -58,8 +58,8 @@ class CompactionModelTest {
   @Tag("long")
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-  void shouldChangeNeitherRepliesNorSnapshotsWithMoreSeeds(long seed) throws Exception {
-    shouldChangeNeitherRepliesNorSnapshots(seed);
+  void compactionShouldNotChangeResultsWithMoreSeeds(long seed) throws Exception {
+    compactionShouldNotChangeRepliesOrSnapshots(seed);
   }
 
   private final class Twins implements AutoCloseable {

@@ -46,7 +46,7 @@ class HeapGuardTest {
   }
 
   @Test
-  void shouldRejectHeapGrowingCommandsFirstAndThenNewClients() {
+  void shouldRejectCommandsBeforeRejectingNewClients() {
     liveBytes = 810;
     guard.tick(nowMillis);
     assertThat(refuses("subscribe")).isTrue();
@@ -61,7 +61,7 @@ class HeapGuardTest {
   }
 
   @Test
-  void shouldRateLimitCollectionsAndRecoverOnceHeapIsFree() {
+  void shouldRateLimitGarbageCollections() {
     liveBytes = 900;
     guard.tick(nowMillis);
     liveBytes = 100;

@@ -65,7 +65,7 @@ class MemoryComesBackTest {
   }
 
   @Test
-  void shouldCompactSparseSlabsOnceActiveDefragIsOnAndReportIt() {
+  void activeDefragShouldReduceFragmentation() {
     assertThat(client.text("CONFIG", "GET", "activedefrag")).contains("yes");
     client.text("CONFIG", "SET", "activedefrag", "no");
     client.call("EVAL", "for i = 1, 5000 do redis.call('set', i, string.rep('v', 4000)) end", "0");

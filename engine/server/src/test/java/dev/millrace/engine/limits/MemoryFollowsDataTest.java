@@ -88,7 +88,7 @@ class MemoryFollowsDataTest {
   }
 
   @Test
-  void shouldReachEveryBlockOfEveryType() throws ConfigException {
+  void compactionShouldMoveEveryBlockOfEveryDataType() throws ConfigException {
     try (CommandRunner runner = new CommandRunner(1)) {
       runner
           .config()

@@ -66,7 +66,7 @@ class MemoryGuardTest {
   }
 
   @Test
-  void shouldEvictBeforeTheCommandAndNotifyTheListener() throws ConfigException {
+  void shouldEvictKeysBeforeRunningACommand() throws ConfigException {
     set("maxmemory-policy", "allkeys-random");
     set("maxmemory", used() * 9 / 10);
     assertThat(guard.refusal(WRITING, Asked.TO_RUN)).isNull();
@@ -77,7 +77,7 @@ class MemoryGuardTest {
   }
 
   @Test
-  void l7_shouldNotEvictWhileTheSnapshotIsCongested() throws ConfigException {
+  void l7_shouldNotEvictWhileTheSnapshotWriterIsBehind() throws ConfigException {
     snapshotCongested = true;
     set("maxmemory", used() / 2);
     assertThat(guard.refusal(WRITING, Asked.TO_RUN)).as("with noeviction").startsWith("OOM ");

@@ -112,7 +112,7 @@ class SlowClientsTest {
 
   @Test
   @Tag("long")
-  void l7_aTransactionThatOutgrowsItsQueueShouldBeAborted() {
+  void l7_anOversizedTransactionShouldBeAborted() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       byte[] value = new byte[8 << 20];
@@ -168,7 +168,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void unreadRepliesAndQueuedRequestsShouldStayBoundedAndEvictNoKeys() {
+  void slowClientsShouldNotCauseKeyEviction() {
     try (InProcessServer server = start("--maxmemory-policy", "allkeys-lru")) {
       long used = server.infoNumber("memory", "used_memory");
       server.client().call("CONFIG", "SET", "maxmemory", Long.toString(used + (4 << 20)));
@@ -190,7 +190,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void l7_clientsShouldBeClosedWhenTogetherTheyExceedTheBudget() {
+  void l7_shouldCloseClientsAboveTheTotalBufferLimit() {
     // This maxmemory leaves no spare RAM, so the total limit on client buffers is at its minimum of
     // 256 MB.
     try (InProcessServer server = start("--maxmemory", "1000000gb")) {
@@ -208,7 +208,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void l7_aPausedClientShouldBeClosedAndCountedAtTheQueryBufferLimit() {
+  void l7_theQueryBufferLimitShouldCloseAPausedClient() {
     try (InProcessServer server =
         start("--client-query-buffer-limit", "1mb", "--redis-version", "7.4")) {
       server.client().call("CLIENT", "PAUSE", "600000", "WRITE");
@@ -224,7 +224,7 @@ class SlowClientsTest {
 
   @Test
   @Tag("long")
-  void l7_aClientThatNeverReadsShouldBeClosedAtTheQueryBufferLimitWithTheReasonLogged() {
+  void l7_theQueryBufferLimitShouldCloseANonReadingClient() {
     try (LiveServer server =
         LiveServer.startLean("--client-query-buffer-limit", "1mb", "--redis-version", "7.4")) {
       server.client().call("SET", KEY, new byte[VALUE_BYTES]);
@@ -238,7 +238,7 @@ class SlowClientsTest {
 
   @Test
   @Tag("long")
-  void theTimeoutShouldCloseAClientThatDoesNotReadButNotOneThatReadsSlowly() throws Exception {
+  void theTimeoutShouldCloseStalledButNotSlowReaders() throws Exception {
     try (InProcessServer server = start("--timeout", "2")) {
       server.connect().sendRaw(gets(GETS));
       RespClient slow = server.client();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class HandshakeThreadsTest {
   @Test
-  void shouldRunStartedHandshakesFirstThenTheNewestAndSkipCancelledOnes() {
+  void shouldPrioritizeStartedHandshakesAndThenTheNewest() {
     HandshakeThreads threads = new HandshakeThreads(1);
     Semaphore busy = new Semaphore(0);
     List<String> done = new CopyOnWriteArrayList<>();
@@ -35,7 +35,7 @@ class HandshakeThreadsTest {
   }
 
   @Test
-  void stormModeShouldStartWithALongQueueAndEndWhenItDrains() {
+  void shouldReportOverloadUntilALongQueueDrains() {
     HandshakeThreads threads = new HandshakeThreads(1);
     Semaphore busy = new Semaphore(0);
     List<Load> seen = new CopyOnWriteArrayList<>();
@@ -62,7 +62,7 @@ class HandshakeThreadsTest {
   }
 
   @Test
-  void onlyTimeSpentWaitingForThePeerShouldCountTowardsTheTimeout() {
+  void theTimeoutShouldCountOnlyWaitingForThePeer() {
     PeerClock clock = new PeerClock(-10);
     clock.stop(-7);
     assertThat(clock.waitedNanos(1000)).isEqualTo(3);

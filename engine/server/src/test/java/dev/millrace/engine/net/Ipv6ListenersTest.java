@@ -47,7 +47,7 @@ class Ipv6ListenersTest {
     "* ::1, 127.0.0.1 127.0.0.2 ::1",
     "::, 127.0.0.1 127.0.0.2 ::1"
   })
-  void theIpv6WildcardShouldIncludeIpv4OnlyIfNoIpv4AddressIsListed(String bind, String hosts)
+  void theIpv6WildcardShouldBeDualStackUnlessIpv4IsBound(String bind, String hosts)
       throws IOException {
     Properties reachable = probe(bind);
     for (TransportChoice transport : TransportChoice.values()) {

@@ -43,7 +43,7 @@ class ListenersTest {
     "* ::1, 0.0.0.0 ::1",
     "::, ::"
   })
-  void theIpv6WildcardShouldBeIpv6OnlyIfSpecificIpv4AddressesAreBound(String bind, String sockets)
+  void bindingASpecificIpv4AddressShouldDisableDualStack(String bind, String sockets)
       throws IOException {
     List<String> chosen = new ArrayList<>();
     for (BindName name : BindName.of(List.of(bind.split(" ")))) {
@@ -64,7 +64,7 @@ class ListenersTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldReplaceAStaleUnixSocketButNeitherTakeNorDeleteALiveOne(TransportChoice transport)
+  void shouldReplaceOnlyStaleUnixSockets(TransportChoice transport)
       throws Exception {
     Path path = directory.resolve("s");
     UnixDomainSocketAddress address = UnixDomainSocketAddress.of(path);

@@ -118,7 +118,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldEchoAValueThatIsLargerThanEveryBuffer(TransportChoice transport) throws Exception {
+  void shouldEchoAMultiMegabyteValue(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       String value = "0123456789abcdef".repeat(400_000);
@@ -201,7 +201,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_aFullRingShouldPauseReadsWithoutLosingRequests(TransportChoice transport)
+  void l7_aFullRequestQueueShouldNotLoseRequests(TransportChoice transport)
       throws Exception {
     NetworkOptions options = NetworkOptions.on(List.of("127.0.0.1"), 0, 2).with(transport);
     try (FakeExecutor server = new FakeExecutor(options, 2, false)) {
@@ -224,7 +224,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_requestsAfterASuspendedBatchShouldStayInTheSocket(TransportChoice transport)
+  void l7_shouldStopReadingFromASuspendedClient(TransportChoice transport)
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
@@ -292,7 +292,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldWriteSlicesInOrderAndReleaseEachOnce(TransportChoice transport) throws Exception {
+  void shouldWriteBuffersInOrderAndReleaseEachOnce(TransportChoice transport) throws Exception {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(3);
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port());
@@ -370,7 +370,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void closingTheConnectionShouldShutDownATakenSocket(TransportChoice transport) throws Exception {
+  void closeShouldShutDownASocketFromTakeSocket(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       Connection connection = onlyConnection(server);
@@ -385,7 +385,7 @@ class NetworkServerTest {
   }
 
   @Test
-  void shouldBindSeveralAddressesAndSkipUnavailableOptionalOnes() throws Exception {
+  void shouldSkipUnavailableOptionalBindAddresses() throws Exception {
     NetworkOptions options =
         NetworkOptions.on(List.of("127.0.0.1", "-192.0.2.77", "127.0.0.2"), 0, 1);
     try (FakeExecutor server = new FakeExecutor(options, 16, false)) {

@@ -92,7 +92,7 @@ class OfferingTest {
   }
 
   @Test
-  void shouldWakeTheExecutorOncePerNonEmptyPoll() {
+  void shouldWakeTheExecutorOnceForSimultaneousRequests() {
     for (int client = 0; client < 20; client++) {
       offering.offered(1, 100, RARELY, now);
     }
@@ -121,7 +121,7 @@ class OfferingTest {
   }
 
   @Test
-  void shouldNotLendTheCoreWhenDisabled() {
+  void shouldUseAnotherCoreWhenCoreSharingIsDisabled() {
     mayLend = false;
     serve(10, RARELY);
 
@@ -130,7 +130,7 @@ class OfferingTest {
   }
 
   @Test
-  void coreLendingShouldBackOffUnderContentionAndResumeAfterwards() {
+  void coreSharingShouldBackOffDuringCpuContention() {
     long start = now;
     loanNanos = 3000 * MICROS;
     serve(REQUESTS, RARELY);
@@ -144,7 +144,7 @@ class OfferingTest {
   }
 
   @Test
-  void oneSlowCommandShouldNotDisableCoreLending() {
+  void oneSlowCommandShouldNotDisableCoreSharing() {
     loanNanos = TimeUnit.SECONDS.toNanos(5);
     serve(1, RARELY);
     loanNanos = QUICK_LOAN;
@@ -154,7 +154,7 @@ class OfferingTest {
   }
 
   @Test
-  void theExecutorShouldPollOnAnotherCoreForOneQuickClient() {
+  void theExecutorShouldBusyPollForASingleFastClient() {
     pollNanos = 200 * MICROS;
     serve(REQUESTS, 100 * MICROS);
     loans = 0;

@@ -62,14 +62,14 @@ class PollingTest {
   }
 
   @Test
-  void pollingForASlowClientShouldWasteAtMostOneThirtiethOfTheTime() {
+  void pollingShouldWasteLittleTimeOnASlowClient() {
     long start = now;
     long polled = countPolledRequests(10, 150);
     assertThat(polled * LIMIT).isBetween(LIMIT, (now - start) / 30);
   }
 
   @Test
-  void pollingUnderCpuContentionShouldWasteAtMostOneThirtiethOfTheTime() {
+  void pollingShouldWasteLittleTimeUnderCpuContention() {
     long start = now;
     long polled = countPolledRequests(3000, 30);
     assertThat(polled * 3000 * MICROS).isBetween(LIMIT, (now - start) / 30);

@@ -139,7 +139,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void l7_aSlowReaderShouldBeThrottledNotClosedAtTheQueryBufferLimit() throws Exception {
+  void l7_theQueryBufferLimitShouldOnlyThrottleASlowReader() throws Exception {
     server.limits.queryBufferBytes(LIMIT_BYTES);
     begin("STALL");
     FutureTask<RawClient> sending = new FutureTask<>(() -> client.send("PING\r\n".repeat(500_000)));
@@ -153,12 +153,12 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void inputAfterQuitShouldBeDrainedSoTheClientDoesNotBlock() throws Exception {
+  void shouldDrainInputAfterQuit() throws Exception {
     assertIgnoredAfter("QUIT\r\n");
   }
 
   @Test
-  void inputAfterAProtocolErrorShouldBeDrainedSoTheClientDoesNotBlock() throws Exception {
+  void shouldDrainInputAfterAProtocolError() throws Exception {
     assertIgnoredAfter("*x\r\n");
   }
 

@@ -70,7 +70,7 @@ class ServerPartTest {
   }
 
   @Test
-  void aPluginShouldAddCommandsDirectivesInfoSectionsAndPeriodicJobs() {
+  void aPluginShouldBeAbleToExtendTheServer() {
     ServerParts parts = new ServerParts(List.of(new Countdown()));
     try (InProcessServer server =
         InProcessServer.start(directory, parts, "--countdown-from", "7")) {
@@ -125,7 +125,7 @@ class ServerPartTest {
 
   @Test
   @Tag("long")
-  void aPluginShouldBeStoppedBeforeAndClosedAfterTheExecutorExits() {
+  void theExecutorShouldExitBetweenPluginStopAndClose() {
     Ending plugin = new Ending();
     InProcessServer.start(directory, new ServerParts(List.of(plugin))).close();
     assertThat(plugin.seen)

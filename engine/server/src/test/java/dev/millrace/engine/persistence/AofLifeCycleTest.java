@@ -57,7 +57,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aLackOfDescriptorsShouldRefuseWritesOnlyWhileItLastsAndCostNoBase() {
+  void shouldRecoverFromFileDescriptorExhaustionWithoutARewrite() {
     SimulatedServer server = SimulatedServer.start(SMALL_SEGMENTS);
     server.disk.device().exhaustDescriptors();
 
@@ -69,7 +69,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aDirectoryThatWasRecreatedWithoutDescriptorsShouldOutlastAPowerCut() {
+  void aRecreatedAofDirectoryShouldSurviveAPowerFailure() {
     SimulatedServer server = SimulatedServer.start(SMALL_SEGMENTS);
     server.disk.device().exhaustDescriptors();
     server.disk.remove("/data", "appendonlydir");
@@ -81,7 +81,7 @@ class AofLifeCycleTest {
   @ParameterizedTest
   @EnumSource(names = {"WRITE", "FSYNC", "CREATE", "RENAME"})
   @Simulated
-  void anInputOutputErrorThatPassesShouldLoseNoWriteAndNoReplica(Device.Operation failing) {
+  void aTemporaryIoErrorShouldLoseNoWrites(Device.Operation failing) {
     SimulatedServer master = SimulatedServer.start(SMALL_SEGMENTS);
     SimulatedServer replica = SimulatedServer.start();
     replica.follow(master);
@@ -98,7 +98,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aReplicaShouldSurviveAnErrorWhileItsFullSyncReplacesTheAof() {
+  void aReplicaShouldSurviveADiskErrorDuringFullSync() {
     SimulatedServer master = SimulatedServer.start();
     master.client().text("SET", "k", "v");
     SimulatedServer replica = SimulatedServer.start();
@@ -117,7 +117,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aPromotionThatInterruptsAFullSyncShouldAcknowledgeNothingBeforeItsOwnBase() {
+  void writesAfterAMidSyncPromotionShouldWaitForANewAof() {
     SimulatedServer master = SimulatedServer.start();
     master.client().text("SET", "large", "v".repeat(100_000));
     SimulatedServer replica = SimulatedServer.start("appendfsync always");
@@ -135,7 +135,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aPromotionWhoseBaseFindsNoSpaceShouldRefuseWritesUntilItDoes() {
+  void aPromotedReplicaShouldRefuseWritesOnAFullDisk() {
     SimulatedServer replica = writableReplicaOf(SimulatedServer.start());
     replica.disk.fillUpTo(0);
     replica.client().text("REPLICAOF", "NO", "ONE");
@@ -148,7 +148,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void l5_aPromotionInsideATransactionShouldAppendNothingUnderItsMastersId() {
+  void l5_promotionInATransactionShouldNotWriteToTheOldAof() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = writableReplicaOf(master);
     replica.disk.device().fail(Device.Operation.RENAME);
@@ -168,7 +168,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aDoubtShouldOutlastARenewalButNotAFullSync() throws IOException {
+  void aCorruptionWarningShouldPersistUntilAFullSync() throws IOException {
     SimulatedServer server = SimulatedServer.start(SMALL_SEGMENTS);
     server.client().text("SET", "k", "v");
     server.stop();
@@ -186,7 +186,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aKeyThatHadExpiredInTheRdbFileShouldNotTakeALaterWriteWithIt() {
+  void aWriteToAnExpiredRdbKeyShouldSurviveARestart() {
     SimulatedServer server = SimulatedServer.start("appendonly no");
     server.client().text("SET", "counter", 41, "PX", 1000);
     server.client().text("SAVE");
@@ -203,7 +203,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void l5_aPromotedWritableReplicaShouldKeepWhatWaitaofHasAcknowledged() {
+  void l5_aPromotedWritableReplicaShouldKeepFsyncedWrites() {
     SimulatedServer replica = writableReplicaOf(SimulatedServer.start());
     RespClient client = replica.client();
     client.text("REPLICAOF", "NO", "ONE");
@@ -220,7 +220,7 @@ class AofLifeCycleTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Simulated
-  void l5_noSiblingShouldResumeFromAWritableReplicaThatHasBecomeAMaster(boolean byRestart) {
+  void l5_aPromotedWritableReplicaShouldRefusePartialResyncs(boolean byRestart) {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = writableReplicaOf(master);
     SimulatedServer sibling = SimulatedServer.start();
@@ -243,7 +243,7 @@ class AofLifeCycleTest {
   @ParameterizedTest
   @ValueSource(strings = {"SAVE", "NOSAVE"})
   @Simulated
-  void aForcedShutdownShouldEndWithinSecondsOnADiskThatHangs(String saving) {
+  void aForcedShutdownShouldNotWaitForAHungDisk(String saving) {
     SimulatedServer server = SimulatedServer.start();
     server.disk.device().hangAfter(0);
     server.client().text("SET", "k", "v");
@@ -257,7 +257,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aForcedShutdownShouldFinishASaveThatIsSlowButGetsOn() {
+  void aForcedShutdownShouldWaitForASlowSave() {
     SimulatedServer server = SimulatedServer.start("appendonly no", "rdbcompression no");
     server.client().text("DEBUG", "POPULATE", 1000, "key", 5000);
     server.disk.device().slowDown(2000);
@@ -271,7 +271,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aShutdownDuringARepairThatFindsNoSpaceShouldExitWithStatus1() {
+  void shutdownWithAnUnrepairedAofShouldExitWithStatus1() {
     SimulatedServer server = SimulatedServer.start();
     server.client().text("SET", "k", "v".repeat(4000));
     sleepMillis(1500);

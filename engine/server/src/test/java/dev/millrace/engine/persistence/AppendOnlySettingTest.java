@@ -96,7 +96,7 @@ class AppendOnlySettingTest {
   }
 
   @Test
-  void l7_automaticRewritesShouldBoundAReplicationOnlyAof() {
+  void l7_aReplicationOnlyAofShouldBeRewrittenAutomatically() {
     try (InProcessServer server =
             InProcessServer.start(
                 directory,

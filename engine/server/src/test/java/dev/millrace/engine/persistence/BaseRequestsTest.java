@@ -90,7 +90,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void anAofForRestartsShouldReplaceTheOneForReplicasAndGetItsFirstBase() {
+  void enablingAppendonlyShouldReplaceTheReplicationOnlyAof() {
     requests.startForReplicas();
     settle();
     assertThat(forReplicas()).isNotEmptyDirectory();
@@ -111,7 +111,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void anAofForReplicasShouldBeginWhereTheStreamHasRestarted() {
+  void aReplicationOnlyAofShouldStartAtTheFullSyncOffset() {
     LogKeeper.Change sync = on.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
     requests.startForReplicas();
     on.awaitDrained();
@@ -124,7 +124,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void aRequestThatIsWithdrawnInTimeShouldNotBegin() {
+  void disablingAppendonlyShouldCancelAPendingAofCreation() {
     requests.add(Cause.APPENDONLY);
     requests.appendonlyOff();
     settle();
@@ -133,7 +133,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void aStartThatFailsShouldBeRetriedAfterAPause() throws IOException {
+  void aFailedAofCreationShouldBeRetriedAfterADelay() throws IOException {
     try (LogDirectories others = new LogDirectories(Environment.SYSTEM, on.config)) {
       others.own(directory.resolve("appendonlydir"), Duration.ZERO);
       requests.add(Cause.APPENDONLY);
@@ -148,7 +148,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void oneBaseShouldServeAllThatWait() throws IOException {
+  void oneSnapshotShouldSatisfyAllPendingRequests() throws IOException {
     on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
     requests.add(Cause.GROWTH);
     requests.add(Cause.REPAIR);
@@ -160,7 +160,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void replicasShouldBeSentFromMemoryWhenTheirDiskFails() throws IOException {
+  void aReplicationOnlyAofShouldMoveToMemoryOnDiskFailure() throws IOException {
     requests.startForReplicas();
     settle();
     failJournal(forReplicas());
@@ -173,7 +173,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void aFailedAofShouldRefuseWritesUntilItIsRenewedFromTheDataset() throws IOException {
+  void shouldRefuseWritesUntilAFailedAofIsRecreated() throws IOException {
     on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
     failJournal(directory.resolve("appendonlydir"));
     requests.run(nowMillis);
@@ -188,7 +188,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void l5_nothingThatFollowsAPromotionShouldBeAppendedToTheAofOfAnotherDataset()
+  void l5_writesAfterPromotionShouldNotEnterAMismatchedAof()
       throws IOException {
     on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
     on.say("followed");

@@ -39,7 +39,7 @@ class BaseRuleTest {
   }
 
   @Test
-  void shouldNotRewriteIfTheBaseWouldNotFitOrLittleWouldBeFreed() {
+  void shouldSkipRewritesThatCannotFreeEnoughSpace() {
     assertThat(isDue(150, 60, 150, 140 * MEGA)).isFalse();
     assertThat(isDue(150, 10, 150, 155 * MEGA)).isFalse();
   }

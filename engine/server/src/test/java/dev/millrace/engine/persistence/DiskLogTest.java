@@ -12,7 +12,7 @@ class DiskLogTest {
   private static final long WRITING_NAP_NANOS = 1000;
 
   @Test
-  void shouldUseTheShortSleepIntervalOnlyWhileAnAofIsOpen(@TempDir Path directory)
+  void shouldPollFrequentlyOnlyWhileAnAofIsOpen(@TempDir Path directory)
       throws IOException {
     try (StreamOnDisk parts = new StreamOnDisk(directory)) {
       parts.disk.pacedBy(parts.pace, WRITING_NAP_NANOS);

@@ -48,7 +48,7 @@ class DiskPressureTest {
   }
 
   @Test
-  void aCrashShouldLoseAtMostTenMillisecondsOfWritesAtAnyDiskSpeed() {
+  void aCrashShouldLoseAtMostTenMillisecondsOfWrites() {
     SplittableRandom random = new SplittableRandom(1);
     List<Long> acknowledgedAt = new ArrayList<>();
     for (int round = 0; round < 50_000; round++) {
@@ -73,7 +73,7 @@ class DiskPressureTest {
   }
 
   @Test
-  void shouldNotStallWritesWhenTheJournalLagsByAFewMilliseconds() {
+  void aSmallAofLagShouldNotStallWrites() {
     for (int millis = 0; millis < 1000; millis++) {
       now += MILLI;
       disk.written = Math.max(0, disk.appended - 5);
@@ -83,7 +83,7 @@ class DiskPressureTest {
   }
 
   @Test
-  void shouldMeasureAStallUntilTheJournalCatchesUp() {
+  void shouldMeasureTheDurationOfAWriteStall() {
     write();
     now += 20 * MILLI;
     assertThat(pressure.held(now)).isEqualTo(Held.DATA_WRITES);

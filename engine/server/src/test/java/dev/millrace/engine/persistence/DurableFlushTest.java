@@ -49,7 +49,7 @@ class DurableFlushTest {
   }
 
   @Test
-  void flushallShouldNotWaitForASaveOrAFullSyncOfTheDeletedKeys() throws IOException {
+  void flushallShouldNotWaitForARunningSnapshot() throws IOException {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       for (String snapshot : new String[] {"BGSAVE", "SYNC"}) {

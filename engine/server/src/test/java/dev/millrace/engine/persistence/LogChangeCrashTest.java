@@ -75,7 +75,7 @@ class LogChangeCrashTest {
   }
 
   @Test
-  void recoveryShouldUseANewAofOnlyOnceItHasABase() throws IOException {
+  void recoveryShouldIgnoreANewAofWithoutABaseSnapshot() throws IOException {
     createOlderAof();
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       LogPlaces places = places(on);

@@ -36,7 +36,7 @@ class LogDirectoriesTest {
   }
 
   @Test
-  void shouldRefuseToStartOnALockedAofAndNameItsOwner() throws IOException {
+  void startupShouldFailIfAnotherServerOwnsTheAof() throws IOException {
     try (InProcessServer owner = InProcessServer.start(directory)) {
       owner.client().text("SET", "k", "v");
       byte[] before = manifest();

@@ -82,7 +82,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void segmentsShouldNotRollWhileNoJournalIsRunning() throws IOException {
+  void segmentsShouldNotRollDuringAnAofSwitch() throws IOException {
     Change change = on.start(Purpose.REPLICAS);
     assertThat(on.keeper.state().isChanging()).isTrue();
     assertThat(on.keeper.segmentBytes()).isZero();
@@ -119,7 +119,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void aFailedJournalShouldBeReplaceable() throws IOException {
+  void aFailedAofShouldBeReplaceable() throws IOException {
     Path place = directory.resolve("appendonlydir-replicas");
     Change first = on.start(Purpose.REPLICAS);
     on.complete(first, () -> onDisk(place, first.offset()));
@@ -137,7 +137,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void aJournalOnAFullDiskShouldBeReplaceableOnceAbandoned() throws IOException {
+  void anAofOnAFullDiskShouldBeReplaceable() throws IOException {
     Path place = directory.resolve("appendonlydir-replicas");
     Change first = on.start(Purpose.RESTART);
     on.complete(
@@ -164,7 +164,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void l3_aRestartedStreamShouldBeRetainedFromTheNewAofsStartOffset() throws Exception {
+  void l3_writesRightAfterAFullSyncShouldReachTheNewAof() throws Exception {
     change(Purpose.REPLICAS);
     on.say("before");
     SegmentedLog log = on.disk.require();
@@ -191,7 +191,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void aStreamWithoutAnAofShouldRestartAtTheNewOffset() throws IOException {
+  void aFullSyncWithoutAnAofShouldResetTheReplicationOffset() throws IOException {
     on.say("before");
     Change change = on.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
     assertThat(change.hasJournalEnded()).isTrue();

@@ -13,7 +13,7 @@ class MemoryBaseTest {
   private static final Path NAME = Path.of("base");
 
   @Test
-  void l7_shouldAbortTheBaseBeforeMemoryRunsOut() throws IOException {
+  void l7_shouldAbortTheSnapshotBeforeMemoryRunsOut() throws IOException {
     AtomicLong available = new AtomicLong(1L << 30);
     try (MemoryBase base = new MemoryBase(available::get);
         SnapshotStore.Target target = base.create(NAME)) {

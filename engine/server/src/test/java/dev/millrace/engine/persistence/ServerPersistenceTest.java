@@ -172,7 +172,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void shouldNotStartABaseWhileTheAofIsBeingReplaced() throws IOException {
+  void shouldNotStartARewriteWhileTheAofIsBeingReplaced() throws IOException {
     LogKeeper.Change change = on.start(LogKeeper.Purpose.REPLICAS);
     persistence.takeBase();
     assertThat(bases.canBegin()).isFalse();
@@ -217,7 +217,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void shouldDeferSnapshotsUntilTheTransactionEndsAndRunTheSaveFirst() {
+  void shouldDeferSnapshotsUntilTheTransactionEnds() {
     client.executing();
     assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
     assertThat(save(false, "its own")).isEqualTo(Answer.SCHEDULED);
@@ -232,7 +232,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void shouldDeferABaseWhileTheDatasetIsDiverged() {
+  void shouldDeferAnAofRewriteOnADivergedReplica() {
     parts.condition.diverged();
     assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
     nextRound();
@@ -243,7 +243,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void shouldAddANewBaseToTheRunningAof() throws IOException {
+  void aRewriteShouldAddABaseSnapshotToTheAof() throws IOException {
     on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
     on.say("more");
     assertThat(persistence.takeBase()).isEqualTo(Answer.STARTED);
@@ -326,7 +326,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void aFailedSaveShouldForbidWritesUntilOneSucceeds() throws ConfigException {
+  void aFailedSaveShouldStopWritesUntilASaveSucceeds() throws ConfigException {
     file = directory.resolve("missing/dump.rdb");
     save(false, "nowhere");
     finish();

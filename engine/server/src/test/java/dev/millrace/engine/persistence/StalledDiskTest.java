@@ -154,7 +154,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void shouldHoldWriteRepliesWhenAofWriteBeforeReplyIsSet() throws IOException {
+  void theWriteBeforeReplyOptionShouldDelayWriteReplies() throws IOException {
     InProcessServer server = start("--aof-write-before-reply", "yes");
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());
@@ -171,7 +171,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void shouldAnswerHealthChecksButHoldReadsUnderAppendfsyncAlways() throws IOException {
+  void appendfsyncAlwaysShouldDelayReadsButNotPing() throws IOException {
     InProcessServer server = start("--appendfsync", "always");
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());

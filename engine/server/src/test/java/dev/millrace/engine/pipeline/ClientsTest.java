@@ -75,7 +75,7 @@ class ClientsTest {
   }
 
   @Test
-  void shouldNotifyTheBlockerWhenItsClientIsRemoved() {
+  void removingABlockedClientShouldCancelTheWait() {
     Client client = connect();
     clients.block(client, blocker("gone"), 100);
     clients.remove(client);

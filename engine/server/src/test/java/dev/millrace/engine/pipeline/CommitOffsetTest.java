@@ -28,13 +28,13 @@ class CommitOffsetTest {
   private final Node node = new Node();
 
   @Test
-  void withoutVotersEverythingShouldBeCommitted() {
+  void everyWriteShouldCountAsCommittedWithoutConsensus() {
     assertThat(commit.limit(100)).isEqualTo(100);
     assertThat(commit.allowsReply(100)).isTrue();
   }
 
   @Test
-  void aFollowerShouldReplyImmediatelyButForwardOnlyUpToTheAnnouncedOffset() {
+  void aFollowerShouldForwardOnlyCommittedWrites() {
     commit.synchronizeBy(node);
     assertThat(commit.limit(100)).isZero();
     commit.announce(40);
@@ -45,7 +45,7 @@ class CommitOffsetTest {
   }
 
   @Test
-  void aLeaderShouldAcknowledgeNothingWithoutItsLeasesAndForgetItsOffsetWhenDeposed() {
+  void aLeaderWithoutLeasesShouldAcknowledgeNothing() {
     commit.synchronizeBy(node);
     commit.announce(40);
     node.leads = true;

@@ -35,7 +35,7 @@ class ExecutorCallsTest {
   }
 
   @Test
-  void shouldThrowTheFailureOfACallOnBothThreads() {
+  void aFailedCallShouldThrowOnCallerAndExecutor() {
     assertThatThrownBy(() -> calls.call(this::fail))
         .isInstanceOf(IllegalStateException.class)
         .hasCause(failure);

@@ -54,7 +54,7 @@ class LookAheadTest {
   }
 
   @Test
-  void theMemberIndexShouldMatchTheDeclaredFieldOrMemberArgument() {
+  void shouldHashTheFieldOrMemberArgumentOfEachCommand() {
     List<String> found = new ArrayList<>();
     for (Command command : runner.table().all()) {
       List<Argument> arguments = command.arguments();
@@ -90,7 +90,7 @@ class LookAheadTest {
   }
 
   @Test
-  void onlyLargeCollectionsShouldHaveADictToLookAheadIn() {
+  void shouldPrefetchMembersOnlyInLargeCollections() {
     runner.wire("SET", "string", "s");
     runner.wire("RPUSH", "list", "a");
     runner.wire("SADD", "small-set", "a");

@@ -58,7 +58,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l1_theStreamSelectsADatabaseOnlyWhereItChanges() {
+  void l1_shouldEmitSelectOnlyWhenTheDatabaseChanges() {
     append(0, INCR);
     append(0, INCR);
     append(3, INCR);
@@ -77,7 +77,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l2_shouldRollAFullSegmentAtARoundBoundary() {
+  void l2_shouldRollAFullSegmentBetweenCommandBatches() {
     ring.addConsumer("test", (event, sequence, endOfBatch) -> recordRoll(event));
     ring.start();
     stream.segmentBytes(100);
@@ -100,7 +100,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l4_aRollRightAfterARestartShouldCloseTheRecoveredSegment() {
+  void l4_shouldRollTheRecoveredSegmentAfterARestart() {
     ring.addConsumer("test", (event, sequence, endOfBatch) -> recordRoll(event));
     ring.start();
     append(0, INCR);
@@ -124,7 +124,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void shouldWrapEffectsInMultiExecOnlyWhenThereAreSeveral() {
+  void shouldUseMultiExecOnlyForSeveralCommands() {
     try (Effects effects = new Effects()) {
       effects.command(0, 2).argument("INCR").argument("n");
       effects.flushTo(stream);
@@ -151,7 +151,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void shouldKeepEffectsIntactWhenTheirBufferGrows() {
+  void propagatedCommandsShouldSurviveBufferGrowth() {
     byte[] value = new byte[300_000];
     java.util.Arrays.fill(value, (byte) 'v');
     try (Effects effects = new Effects()) {

@@ -12,7 +12,7 @@ class RequestRingTest {
   private final List<String> ran = new ArrayList<>();
 
   @Test
-  void shouldDeferNestedTasksToTheNextRound() {
+  void shouldDeferNestedTasksToTheNextLoopIteration() {
     ring.submit(() -> {
       ran.add("first piece");
       ring.submit(() -> ran.add("second piece"));

@@ -11,7 +11,7 @@ class StatisticsTest {
    * text, and every counted code stays on the heap.
    */
   @Test
-  void shouldUseTheFirstWordAsErrorCodeUnlessTooLongOrTheOnlyWord() {
+  void shouldCountMalformedErrorCodesAsErr() {
     Statistics statistics = new Statistics();
     statistics.errorReplied("A".repeat(30) + " x");
     statistics.errorReplied("B".repeat(31) + " x");

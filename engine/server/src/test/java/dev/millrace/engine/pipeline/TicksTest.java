@@ -40,7 +40,7 @@ class TicksTest {
   }
 
   @Test
-  void anIdleServerShouldTickOnceASecondAfterThreeTicks() {
+  void anIdleServerShouldSlowToOneTickPerSecond() {
     assertThat(ticksIn(1, 0)).isEqualTo(3);
     assertThat(ticksIn(10, 0)).isEqualTo(10);
   }
@@ -53,7 +53,7 @@ class TicksTest {
   }
 
   @Test
-  void aRequestToAnIdleServerShouldScheduleTheNextTickOnePeriodLater() {
+  void aRequestShouldRestoreTheNormalTickRate() {
     ticksIn(10, 0);
     now = ticks.dueNanos() - Ticks.IDLE_PERIOD_NANOS / 2;
 

@@ -33,7 +33,7 @@ class ApplicationLogTest {
   @TempDir Path directory;
 
   @Test
-  void shouldWriteToTheLogOfAnApplicationWithoutLogback() throws IOException {
+  void shouldLogThroughAProviderOtherThanLogback() throws IOException {
     Path services = Files.createDirectories(directory.resolve("META-INF/services"));
     Files.writeString(
         services.resolve(SLF4JServiceProvider.class.getName()), PlainProvider.class.getName());

@@ -38,7 +38,7 @@ class OomScoreTest {
   }
 
   @Test
-  void shouldAddThePerRoleValueAndRestoreTheOriginalWhenDisabled() throws Exception {
+  void shouldAdjustTheScoreByRoleUntilDisabled() throws Exception {
     config.server.oomScoreAdj.value(OomScoreAdj.YES);
     score.apply();
     assertThat(file).hasContent("32");

@@ -35,7 +35,7 @@ class PidFileTest {
   }
 
   @Test
-  void shouldReplaceThePidFileOnlyAfterItsProcessExits() throws Exception {
+  void shouldReplaceThePidFileOnlyAfterTheOwnerExits() throws Exception {
     Files.setLastModifiedTime(file, FileTime.from(Instant.now().plusSeconds(60)));
     PidFile.write(file);
     assertThat(file).hasContent(Long.toString(other.pid()));
@@ -45,7 +45,7 @@ class PidFileTest {
   }
 
   @Test
-  void shouldReplaceAPidFileOlderThanTheProcessItNames() throws Exception {
+  void shouldReplaceAStaleFileWithAReusedPid() throws Exception {
     Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
     PidFile.write(file);
     assertThat(file).hasContent(OURS);

@@ -30,7 +30,7 @@ class RepeatedWarningsTest {
   }
 
   @Test
-  void shouldIgnoreRepeatCountsAndSuppressWarningsTheVoterAlreadyLogs() {
+  void shouldSuppressRedundantLibraryWarnings() {
     assertThat(isLogged("library.A", Level.WARN, "Failed: down")).isTrue();
     assertThat(isLogged("library.A", Level.WARN, "Failed (Repeated 8 times in 5s): down"))
         .isFalse();

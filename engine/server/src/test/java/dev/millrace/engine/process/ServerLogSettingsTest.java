@@ -50,7 +50,7 @@ class ServerLogSettingsTest {
   }
 
   @Test
-  void shouldWriteOneLinePerEventInValkeysFormats() {
+  void shouldSupportJsonAndLogfmtFormats() {
     try (LiveServer server =
         LiveServer.start(
             "--log-format",
@@ -120,7 +120,7 @@ class ServerLogSettingsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"EXPIRE|k|10|secret", "FUNCTION|LOAD|#!lua name=l\nsecret secret"})
-  void shouldHideTheArgumentsOfACommandThatItCannotLoad(String command, @TempDir Path directory)
+  void shouldRedactArgumentsInAofLoadErrors(String command, @TempDir Path directory)
       throws IOException {
     String[] words = command.split("\\|", -1);
     StringBuilder aof = new StringBuilder("*" + words.length + "\r\n");

@@ -50,7 +50,7 @@ class MalformedRequestsTest {
 
   @Test
   @Timeout(unit = java.util.concurrent.TimeUnit.HOURS, value = 12)
-  void shouldDecodeOrRejectAnyInputWithMemoryProportionalToItsSize() {
+  void shouldHandleCorruptInputInBoundedMemory() {
     long whole = 0;
     long refused = 0;
     for (long cycle = 0; cycle < CYCLES; cycle++) {

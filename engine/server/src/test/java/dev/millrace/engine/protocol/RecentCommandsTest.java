@@ -18,7 +18,7 @@ class RecentCommandsTest {
   private int lookups;
 
   @Test
-  void shouldMatchTheUnderlyingTableForAnyName() {
+  void cachedLookupsShouldMatchTheCommandTable() {
     SplittableRandom random = new SplittableRandom(SEED);
     for (String name : new String[] {"get", "GET", "gett", "geet", "gget", "set", "zincrby"}) {
       known.put(name, () -> 1);

@@ -65,7 +65,7 @@ class ReplyWriterTest {
   }
 
   @Test
-  void shouldWriteEveryKindInBothProtocols() {
+  void shouldWriteEveryReplyTypeInResp2AndResp3() {
     assertThat(in(2, ReplyWriter::ok)).isEqualTo("+OK\r\n");
     assertThat(in(2, w -> w.simple("PONG"))).isEqualTo("+PONG\r\n");
     assertThat(in(2, w -> w.error("ERR a\r\nb"))).isEqualTo("-ERR a  b\r\n");
@@ -109,7 +109,7 @@ class ReplyWriterTest {
   }
 
   @Test
-  void shouldPrintDoublesAsPercent17g() {
+  void shouldPrintDoublesWith17SignificantDigits() {
     assertThat(DoubleText.percent17g(0.1)).isEqualTo("0.10000000000000001");
     assertThat(DoubleText.percent17g(1e17)).isEqualTo("1e+17");
     assertThat(DoubleText.percent17g(-1.5e300)).isEqualTo("-1.5000000000000001e+300");
@@ -144,7 +144,7 @@ class ReplyWriterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 16_350, 16_380, 16_384, 32_768})
-  void shouldKeepAStringThatIsNotLentInOneBuffer(int length) {
+  void shouldKeepACopiedStringInOneBuffer(int length) {
     try (Region value = new Region(length)) {
       Memory.fill(value.address(), length, (byte) 'v');
       out.bulk(value.address(), length);
@@ -176,7 +176,7 @@ class ReplyWriterTest {
 
   @ParameterizedTest
   @ValueSource(longs = {11, 12, 13})
-  void shouldEqualAModelForRandomNestedCollectionsAndMarks(long seed) {
+  void randomNestedRepliesShouldMatchAReferenceModel(long seed) {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     for (int round = 0; round < 60; round++) {
       StringBuilder model = new StringBuilder();
@@ -222,7 +222,7 @@ class ReplyWriterTest {
   }
 
   @Test
-  void shouldDropACollectionLeftOpenByACommandThatFailed() {
+  void shouldDiscardThePartialReplyOfAFailedCommand() {
     out.ok();
     long mark = out.bytesPending();
     out.begin();
@@ -235,7 +235,7 @@ class ReplyWriterTest {
   }
 
   @Test
-  void shouldKeepALentValueInOrderWithinTheReply() {
+  void shouldKeepZeroCopyValuesInReplyOrder() {
     withLentValue(loan -> {
       out.begin();
       out.ok();
@@ -251,7 +251,7 @@ class ReplyWriterTest {
   }
 
   @Test
-  void shouldReleaseALentValueWhenItsReplyIsTruncated() {
+  void truncateShouldReleaseZeroCopyValues() {
     withLentValue(loan -> {
       out.ok();
       long mark = out.bytesPending();
@@ -263,7 +263,7 @@ class ReplyWriterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, LENT_BYTES})
-  void l7_shouldCountALentValueTowardsTheOutputLimit(int bytesMax) {
+  void l7_shouldCountZeroCopyValuesTowardsTheOutputLimit(int bytesMax) {
     out.bound(pending -> pending <= bytesMax);
     withLentValue(loan -> {
       out.bulk(loan, LENT_BYTES);

@@ -93,7 +93,7 @@ class RequestDecoderTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
-  void shouldDecodeACorruptStreamIdenticallyHoweverItIsSplit(long seed) {
+  void shouldDecodeCorruptInputIdenticallyForAnySplit(long seed) {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     byte[] alphabet = bytes("*$0123456789\r\n\r\n\"'\\x PINGget-+\0\u00ff");
     for (int round = 0; round < 800; round++) {
@@ -115,7 +115,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void shouldDecodeShortArgumentsIdenticallyInOneReadOrByteByByte() {
+  void shouldDecodeShortArgumentsRegardlessOfReadSize() {
     for (int length : new int[] {0, 1, 9, 10, 99, 100}) {
       byte[] sound = bytes("*2\r\n$" + length + "\r\n" + "7".repeat(length) + "\r\n$3\r\nkey\r\n");
       int[] everywhere = IntStream.range(1, sound.length).toArray();
@@ -132,7 +132,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void shouldSurviveRandomBytesWithoutGrowing() {
+  void shouldHandleRandomBytesInBoundedMemory() {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(99);
     for (int round = 0; round < 2000; round++) {
       byte[] noise = new byte[random.nextInt(1, 200)];
@@ -217,7 +217,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void anIdleBufferShouldCountTouchedPagesUpToItsInitialCapacity() {
+  void anIdleBufferShouldReportOnlyResidentMemory() {
     try (RequestBuffer in = new RequestBuffer()) {
       assertThat(in.restingBytes()).isZero();
       RequestDecoder decoder = decoder();

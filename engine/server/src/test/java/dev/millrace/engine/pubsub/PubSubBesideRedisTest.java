@@ -120,7 +120,7 @@ class PubSubBesideRedisTest {
   }
 
   @Test
-  void shouldSendMessagesEvenWhereRepliesAreOff() {
+  void shouldDeliverMessagesDespiteClientReplyOff() {
     conversation.play(
         """
         3 SUBSCRIBE|a

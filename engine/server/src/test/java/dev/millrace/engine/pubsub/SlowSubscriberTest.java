@@ -74,7 +74,7 @@ class SlowSubscriberTest {
 
   @Test
   @Tag("long")
-  void l7_shouldDisconnectAnUnauthenticatedClientThatDoesNotReadItsErrors() {
+  void l7_shouldDisconnectAnUnauthenticatedClientThatNeverReads() {
     byte[] requests = "SET x 5\r\n".repeat(1000).getBytes(StandardCharsets.US_ASCII);
     try (InProcessServer server =
             InProcessServer.start(directory, "--appendonly", "no", "--requirepass", "secret");

@@ -70,7 +70,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void eachCommandShouldNameTheFieldsThatItChanged() {
+  void eventsShouldListTheChangedFields() {
     events("CONFIG SET notify-keyspace-events AS");
     """
     HSET h a 1 b 2 a 3 c 4 d 5 e 6 f 7 g 8 j 9 => hset|1:a,1:b,1:a,1:c,1:d,1:e,1:f,1:g,1:j
@@ -102,7 +102,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void hgetexShouldReturnNilForARepeatedFieldThatItJustDeleted() {
+  void hgetexWithAPastExpiryShouldReturnAFieldOnlyOnce() {
     writer.call("HSET", "h", "f", "v");
 
     assertThat(RespClient.render(writer.call("HGETEX", "h", "PXAT", 1, "FIELDS", 2, "f", "f")))
@@ -110,7 +110,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void shouldPublishOneHexpiredAndThenDelWhenAllFieldsExpireTogether() {
+  void fieldsExpiringTogetherShouldPublishOneHexpiredEvent() {
     events("CONFIG SET notify-keyspace-events ghK");
     writer.call("HSETEX", "h", "PX", 1, "FIELDS", 3, "a", 1, "b", 1, "c", 1);
 

@@ -108,7 +108,7 @@ class CommandTrialTest {
         "RENAME a b",
         "REPLCONF GETACK *"
       })
-  void shouldRepeatedlyAcceptSupportedCommandsEvenIfTheirKeysAreMissing(String line) {
+  void shouldAcceptSupportedCommandsOnMissingKeys(String line) {
     assertThat(unsupported(line)).isNull();
     assertThat(unsupported(line)).isNull();
   }
@@ -127,7 +127,7 @@ class CommandTrialTest {
     "XADD k 5-0 f v, XGROUP SETID k missing 0, goes on",
     "SET k 1, MOVE k 99, stops"
   })
-  void l5_aFailedWriteShouldStopAReplicaUnlessTheDataCausedIt(
+  void l5_argumentErrorsButNotDataErrorsShouldStopReplication(
       String before, String write, String outcome) {
     assertThat(judge(before, this::apply)).isEqualTo("done");
     assertThat(judge(write, this::apply)).isEqualTo(outcome);
@@ -135,7 +135,7 @@ class CommandTrialTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"BITFIELD k SET u8 4000000000 1 FUTURE", "XCLAIM s g c 0 1-1 FUTURE"})
-  void shouldNotDetectOptionsThatCannotBeTriedOnAnEmptyDataset(String line) {
+  void aDryRunCannotDetectEveryUnknownOption(String line) {
     assertThat(unsupported(line)).isNull();
   }
 }

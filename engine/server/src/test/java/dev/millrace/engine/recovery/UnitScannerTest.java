@@ -32,7 +32,7 @@ class UnitScannerTest {
   }
 
   @Test
-  void shouldStopAtTheLastCompleteUnitOfATruncatedStream() {
+  void shouldStopAfterTheLastCompleteCommandOrTransaction() {
     long seed = 20261123;
     SplittableRandom random = new SplittableRandom(seed);
     StringBuilder stream = new StringBuilder();

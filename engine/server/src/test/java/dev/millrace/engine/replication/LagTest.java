@@ -15,7 +15,7 @@ class LagTest {
   }
 
   @Test
-  void theTimeLeftShouldBeUnlimitedUnlessASignificantLagIsGrowing() {
+  void shouldEstimateTimeToTheLimitOnlyForGrowingLag() {
     assertThat(lag(200, 5, 10).leftSeconds()).isEqualTo(80);
     assertThat(lag(200, 5, 0).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
     assertThat(lag(14, 10, 1.4).leftSeconds()).as("PINGs alone").isEqualTo(Outlook.UNLIMITED);
@@ -23,7 +23,7 @@ class LagTest {
   }
 
   @Test
-  void shouldWarnWhenAReplicaFallsBehindAndAgainAtHalfTheLagLimit() {
+  void warningsShouldEscalateAtHalfTheLagLimit() {
     assertThat(lag(200, 9, 10).stateAfter(Lag.State.KEEPING_UP)).isEqualTo(Lag.State.KEEPING_UP);
     assertThat(lag(200, 10, 10).stateAfter(Lag.State.KEEPING_UP))
         .isEqualTo(Lag.State.FALLING_BEHIND);
@@ -33,7 +33,7 @@ class LagTest {
   }
 
   @Test
-  void aReplicaThatIsCatchingUpAfterAnOutageShouldCauseNoWarning() {
+  void shouldNotWarnWhileAReplicaCatchesUp() {
     assertThat(lag(900, 3600, 0).stateAfter(Lag.State.KEEPING_UP)).isEqualTo(Lag.State.KEEPING_UP);
   }
 }

@@ -52,7 +52,7 @@ class OutlookTest {
   }
 
   @Test
-  void shouldDeriveTheTimeLeftFromHeadroomAndWriteRate() {
+  void shouldEstimateRemainingRetentionTimeFromTheWriteRate() {
     assertThat(missing(2_000)).isEqualTo(new Outlook(Rule.IN_LOG, 2_000, 6_000, 600, 0.75, SIZE));
     bytesPerSecond = 0;
     assertThat(missing(2_000).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
@@ -60,7 +60,7 @@ class OutlookTest {
   }
 
   @Test
-  void aReplicaShouldBeAtRiskPastHalfTheRetentionLimitAndLostBeyondTheLimit() {
+  void aReplicaShouldBeAtRiskPastHalfTheRetentionLimit() {
     assertThat(missing(4_000).state()).isEqualTo(State.RESUMABLE);
     assertThat(missing(4_001).state()).isEqualTo(State.AT_RISK);
     assertThat(missing(8_000).state()).isEqualTo(State.AT_RISK);
@@ -69,14 +69,14 @@ class OutlookTest {
   }
 
   @Test
-  void aWarningShouldBeRepeatedOnlyAfterTheReplicaWasClearlySafe() {
+  void theAtRiskStateShouldHaveHysteresis() {
     assertThat(missing(3_000).stateAfter(State.RESUMABLE)).isEqualTo(State.RESUMABLE);
     assertThat(missing(3_000).stateAfter(State.AT_RISK)).isEqualTo(State.AT_RISK);
     assertThat(missing(1_000).stateAfter(State.AT_RISK)).isEqualTo(State.RESUMABLE);
   }
 
   @Test
-  void theTightestLimitShouldBeNamed() {
+  void shouldReportTheMostRestrictiveSetting() {
     assertThat(at(9_000, new Headroom(7_000, 8_000, SIZE, 15_000, 60_000)))
         .isEqualTo(new Outlook(Rule.IN_LOG, 1_000, 7_000, 15, 0.25, "aof-retention-time"));
     gapPercent = 200;
@@ -101,7 +101,7 @@ class OutlookTest {
   }
 
   @Test
-  void aGracePeriodShouldApplyOnlyIfItOutlastsTheNormalLimits() {
+  void aGracePeriodShouldExtendButNeverShortenRetention() {
     grace = Headroom.within(8_000, 1_000, SIZE).during(600_000, 540_000);
 
     assertThat(missing(2_000).leftSeconds()).isEqualTo(600);

@@ -71,7 +71,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   }
 
   @Test
-  void theFormatShouldStayReadable() throws IOException {
+  void shouldReadFileFormatVersion1() throws IOException {
     Files.writeString(file(), "millrace-replicas 1 master\n::1 6380 " + ID + " 10 15 7 AT_RISK\n");
     assertThat(disk.read()).isEqualTo(new ReplicasFile.Content(true, at(10)));
   }
@@ -106,7 +106,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   }
 
   @Test
-  void l7_shouldQueueAtMostOneWriteAndNeverOverwriteTheFinalState() {
+  void l7_shouldQueueAtMostOneFileWrite() {
     for (int offset = 0; offset < 10; offset++) {
       disk.update(true, at(offset), List.of());
     }

@@ -70,7 +70,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldListAReplicaAsAbsentUntilItReconnectsWithOrWithoutData() {
+  void shouldListAReplicaAsAbsentUntilReconnected() {
     leaves(syncs("a", 1, 10));
     leaves(syncs("b", 1, 10));
     assertThat(absent()).containsExactly("a:1@10", "b:1@10");
@@ -81,7 +81,7 @@ class ReplicasTest {
   }
 
   @Test
-  void toolsAndNeverSyncedReplicasShouldNotChangeTheAbsentList() {
+  void shouldNotListToolsOrUnsyncedReplicasAsAbsent() {
     leaves(syncs("a", 1, 10));
     leaves(resumes("tool", 0, 10));
     leaves(sendsPsync("b", 1, null, -1));
@@ -89,7 +89,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldMatchAMovedReplicaByOffsetAndPreferTheSamePort() {
+  void shouldRecognizeAReplicaAfterAnAddressChange() {
     leaves(syncs("a", 1, 10));
     leaves(syncs("b", 2, 10));
     sendsPsync("stranger", 2, FOREIGN, 10);
@@ -103,7 +103,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldNotListAReconnectedReplicaWhenItsOldConnectionTimesOut() {
+  void closingAStaleConnectionShouldNotMarkAReplicaAbsent() {
     leaves(syncs("away", 1, 10));
     Replica stale = syncs("a", 1, 10);
     Replica staleOfMoved = syncs("b", 1, 20);
@@ -116,7 +116,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldNotMistakeALiveReplicaForAMovedReplica() {
+  void shouldDistinguishLiveReplicasAtTheSameOffset() {
     Replica recent = syncs("recent", 1, 10);
     resumes("b", 1, 10);
     Replica slow = syncs("slow", 1, 20);
@@ -129,7 +129,7 @@ class ReplicasTest {
   }
 
   @Test
-  void l7_aFullListDropsALostReplicaFirstAndThenTheOldest() {
+  void l7_aFullAbsentListDropsUnresumableReplicasFirst() {
     for (int port = 1; port <= AbsentReplicas.ENTRIES_MAX; port++) {
       nowMillis++;
       leaves(syncs("a", port, 10));
@@ -144,7 +144,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aGracePeriodShouldEndOnExpiryReconnectOrForget() {
+  void aGracePeriodShouldEndWhenExpiredOrNoLongerNeeded() {
     Replica tool = resumes("tool", 0, 10);
     leaves(syncs("a", 1, 20));
     leaves(syncs("b", 1, 30));
@@ -165,7 +165,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aRestartedGracePeriodShouldRunInFullWithTheSameClaim() {
+  void aRestartedGracePeriodShouldLastTheFullDuration() {
     leaves(syncs("a", 1, 20));
     replicas.absent().restartGraces(60_000);
     replicas.absent().endGraces(69_999, 10_000);

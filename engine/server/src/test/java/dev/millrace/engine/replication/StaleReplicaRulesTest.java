@@ -48,7 +48,7 @@ class StaleReplicaRulesTest {
   }
 
   @Test
-  void aReplicaThatIsHeardFromButLacksOldWritesDoesNotCountForMinReplicas() {
+  void aLaggingReplicaDoesNotCountForMinReplicas() {
     settings.minReplicasToWrite.value(1);
     Replica replica = attach(11_000);
     assertThat(minimum.refusal(0)).startsWith("NOREPLICAS");
@@ -59,7 +59,7 @@ class StaleReplicaRulesTest {
   }
 
   @Test
-  void aLimitOfZeroRestoresTheRulesOfRedis() {
+  void aZeroStalenessLimitDisablesTheLagChecks() {
     settings.minReplicasToWrite.value(1);
     settings.replicaMaxStaleness.value(0);
     Replica replica = attach(3_600_000);
@@ -69,7 +69,7 @@ class StaleReplicaRulesTest {
   }
 
   @Test
-  void aFailoverToAStaleReplicaIsRefusedWithItsLagAndTheOverride() {
+  void aFailoverToAStaleReplicaRequiresForce() {
     List<Replica> stale = List.of(attach(53_000));
 
     assertThatThrownBy(() -> handover.require(stale, false))
@@ -83,7 +83,7 @@ class StaleReplicaRulesTest {
   }
 
   @Test
-  void notEvenForceHandsOverToAReplicaThatCannotAcceptWrites() {
+  void aForcedFailoverRejectsAnUnwritableReplica() {
     Replica full = attach(0);
     full.writable(false);
 
@@ -92,7 +92,7 @@ class StaleReplicaRulesTest {
   }
 
   @Test
-  void oneFitReplicaIsEnoughForAFailoverWithoutATarget() {
+  void aFailoverWithoutATargetNeedsOneHealthyReplica() {
     attach(53_000);
     attach(0);
 

@@ -20,7 +20,7 @@ class WriteRateTest {
   }
 
   @Test
-  void aPeakShouldCountWithinSecondsAndBeForgottenAfterAMinute() {
+  void theRateShouldRiseQuicklyAndDecayWithinAMinute() {
     assertThat(after(0, 0)).isZero();
     assertThat(after(2, 100)).isEqualTo(100);
     assertThat(after(200, 100)).isEqualTo(100);
@@ -30,7 +30,7 @@ class WriteRateTest {
   }
 
   @Test
-  void aClockThatIsSetBackShouldNotStopTheSamples() {
+  void samplingShouldContinueAfterTheClockJumpsBack() {
     after(10, 5_000);
     nowMillis -= 100_000;
     assertThat(after(3, 100)).isEqualTo(100);

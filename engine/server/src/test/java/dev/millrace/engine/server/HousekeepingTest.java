@@ -39,7 +39,7 @@ class HousekeepingTest {
   }
 
   @Test
-  void shouldRunNoTasksOrSlicesWhileStopped() {
+  void shouldRunNoBackgroundWorkWhileStopped() {
     housekeeping.stopped(true);
     housekeeping.tick(START);
     assertThat(housekeeping.unlessStopped(now -> true).run(START)).isFalse();

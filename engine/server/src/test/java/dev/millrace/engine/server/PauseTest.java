@@ -69,7 +69,7 @@ class PauseTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"WRITE", "ALL"})
-  void shouldRejectTheSameCommandsAsRedisWithoutPausingThem(String mode) {
+  void shouldRejectInvalidCommandsImmediatelyDuringAPause(String mode) {
     try (RealRedis redis = RealRedis.start();
         InProcessServer server = InProcessServer.start(directory, "--appendonly", "no")) {
       assertThat(refusalsInPause(server.port(), mode))

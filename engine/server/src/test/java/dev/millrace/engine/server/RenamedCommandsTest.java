@@ -74,7 +74,7 @@ class RenamedCommandsTest {
   }
 
   @Test
-  void shouldRefuseToRenameAnUnknownCommandOrToAnExistingName() {
+  void shouldRejectInvalidRenamesAtStartup() {
     assertThatThrownBy(() -> start("rename-command nosuch x"))
         .hasMessageContaining("No such command in rename-command");
     assertThatThrownBy(() -> start("rename-command get set"))

@@ -158,7 +158,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldCheckTheAofAndKeepRunningIfItCannotBeRepaired() throws ConfigException {
+  void shouldRefuseToExitWhileTheAofNeedsRepair() throws ConfigException {
     set("appendonly", "yes");
     isChecking = true;
     shutdown(Shutdown.DEFAULT);
@@ -176,7 +176,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldWaitForAPendingAofBase() throws ConfigException {
+  void shouldWaitForAPendingAofRewrite() throws ConfigException {
     set("appendonly", "yes");
     baseAwaited = true;
     shutdown(Shutdown.DEFAULT);
@@ -188,7 +188,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void eachKindOfAofLossShouldExitWithStatusOneAndADistinctCause() {
+  void shouldExitWithStatusOneAfterAofDataLoss() {
     shutdown(FORCED);
     List<Exit> exits =
         EnumSet.complementOf(EnumSet.of(AofLoss.NONE)).stream().map(lifecycle::exitAfter).toList();
@@ -254,7 +254,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldSaveAgainAfterASnapshotThatWasUnderWay() throws ConfigException {
+  void theFinalSaveShouldWaitForARunningSnapshot() throws ConfigException {
     set("save", "900 1");
     snapshotRuns = true;
     shutdown(Shutdown.DEFAULT);
@@ -268,7 +268,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldPauseWritesAndLiftTheRateLimitWhileItSaves() throws ConfigException {
+  void shouldPauseWritesDuringTheFinalSave() throws ConfigException {
     set("save", "900 1");
     shutdown(Shutdown.DEFAULT);
     assertThat(fixture.clients.pauses().holdsWrites()).isTrue();
@@ -301,7 +301,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void aLaterRequestShouldBeAbleToSkipTheReplicaWaitAndTheSave() throws ConfigException {
+  void aRepeatedShutdownShouldHonorNowAndNosave() throws ConfigException {
     set("save", "900 1");
     replicas.attach(replica, 60);
     shutdown(Shutdown.DEFAULT);
@@ -323,7 +323,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldStopWaitingForReplicasDuringAScriptToo() {
+  void theShutdownTimeoutShouldApplyDuringAScript() {
     replicas.attach(replica, 60);
     lifecycle.shutdown(Shutdown.DEFAULT, errors::add);
     nowMillis += 10_000;
@@ -367,7 +367,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldNotExitWhenTheSaveOfAnAbortedShutdownCompletes() throws ConfigException {
+  void shouldIgnoreASaveStartedByAnAbortedShutdown() throws ConfigException {
     set("save", "900 1");
     shutdown(Shutdown.DEFAULT);
     assertThat(lifecycle.abortShutdown()).isTrue();
@@ -445,7 +445,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldNotRelyOnAnAofThatHasFailed() throws ConfigException {
+  void shutdownShouldRequireASaveAfterAnAofFailure() throws ConfigException {
     set("appendonly", "yes");
     logFailed = true;
     shutdown(Shutdown.DEFAULT);

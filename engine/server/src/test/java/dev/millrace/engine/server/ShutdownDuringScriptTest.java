@@ -37,7 +37,7 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @CsvSource({"no, GET", "yes, DEL"})
-  void aSignalShouldAbortAScriptIfNoneOfItsWritesWouldBePersisted(String appendonly, String command)
+  void sigtermShouldAbortAScriptWhenSafe(String appendonly, String command)
       throws Exception {
     try (LiveServer server =
         LiveServer.start(
@@ -73,7 +73,7 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
-  void shouldNotPersistAPartialTransactionStuckInAReadOnlyScript(String appendonly)
+  void shouldNotPersistAnUnfinishedTransaction(String appendonly)
       throws Exception {
     try (LiveServer server = withSlowScripts(appendonly)) {
       RespClient caller = server.connect();

@@ -122,7 +122,7 @@ class ShutdownTest {
 
   @Test
   @Simulated
-  void aReplicaInItsFinalSaveShouldNeitherAcknowledgeWritesNorTakeOver() {
+  void aStoppingReplicaShouldNotAcknowledgeWritesOrBePromoted() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start(master.replicaOf());
     master.client().text("SET", "k", "1");
@@ -165,7 +165,7 @@ class ShutdownTest {
   }
 
   @Test
-  void aFailedAofShouldRefuseAPlainShutdownAndGiveExitStatusOne() throws Exception {
+  void shutdownAfterAnAofFailureShouldExitWithStatusOne() throws Exception {
     try (LiveServer server = LiveServer.start("--aof-segment-size", "4096")) {
       // Replace the data directory with a file, so that the next segment cannot be created.
       server.client().text("DEBUG", "PAUSE-CRON", 1);
@@ -298,7 +298,7 @@ class ShutdownTest {
   }
 
   @Test
-  void shouldKeepTheLedgerWhenStoppedRightAfterStartup() throws Exception {
+  void shouldKeepAofMetadataWhenStoppedRightAfterStartup() throws Exception {
     try (LiveServer server = LiveServer.start()) {
       server.client().text("SET", "k", "1");
       String id = server.infoField("replication", "master_replid");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class WarmUpTest {
   @Test
-  void theClientsSendOnlyRequestsThatSucceed(@TempDir Path directory) throws IOException {
+  void warmUpRequestsCauseNoErrors(@TempDir Path directory) throws IOException {
     Path socket = directory.resolve("socket");
     try (LiveServer server = LiveServer.start("--unixsocket", socket.toString());
         WarmUpClients clients = new WarmUpClients()) {
@@ -36,7 +36,7 @@ class WarmUpTest {
 
   @Test
   @Tag("long")
-  void aReplicasWarmUpLeavesNoTrace() throws IOException {
+  void warmingUpAReplicaHasNoSideEffects() throws IOException {
     try (LiveServer master =
             LiveServer.start("--repl-ping-replica-period", "3600", "--repl-timeout", "7200");
         LiveServer replica = LiveServer.start("--repl-timeout", "7200")) {

@@ -11,13 +11,13 @@ class Crc64Test {
   private static final long POLYNOMIAL = 0xad93d23594c935a9L;
 
   @Test
-  void shouldGiveTheCheckValueOfTheStandardVector() {
+  void shouldMatchTheStandardTestVector() {
     assertThat(crc("123456789")).isEqualTo(0xe9c6d914c4b8d9caL);
     assertThat(crc("")).isZero();
   }
 
   @Test
-  void shouldAgreeWithTheBitwiseDefinitionAtEveryLengthAndAlignment() {
+  void shouldBeCorrectForEveryLengthAndAlignment() {
     RandomGenerator random = new java.util.SplittableRandom(64);
     byte[] bytes = Bytes.noise(random, 80);
     for (int from = 0; from < 9; from++) {
@@ -30,7 +30,7 @@ class Crc64Test {
   }
 
   @Test
-  void shouldMatchTheBitwiseDefinitionOffHeapAtEverySplitPosition() {
+  void shouldChecksumOffHeapDataInTwoParts() {
     byte[] bytes = Bytes.noise(new java.util.SplittableRandom(66), 4200);
     long whole = bitwise(bytes, 0, bytes.length);
     try (Bytes memory = Bytes.of(bytes)) {

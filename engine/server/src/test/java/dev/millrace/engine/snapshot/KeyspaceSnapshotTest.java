@@ -85,7 +85,7 @@ class KeyspaceSnapshotTest {
   }
 
   @Test
-  void shouldRoundTripMultiPartValuesOfAnySize() throws Exception {
+  void shouldRoundTripCollectionsOfAnySize() throws Exception {
     source.register(SampleType.TYPE, new SampleType());
     target.register(SampleType.TYPE, new SampleType());
     Map<String, String> cut = new HashMap<>();
@@ -108,7 +108,7 @@ class KeyspaceSnapshotTest {
   }
 
   @Test
-  void l7_shouldSaveASingleMultiPartValueLargerThanTheHardLimit() throws Exception {
+  void l7_shouldSaveACollectionLargerThanTheSnapshotBuffer() throws Exception {
     source.register(SampleType.TYPE, new SampleType());
     target.register(SampleType.TYPE, new SampleType());
     long large = SampleType.put(source.database(0), bytes("large"), 4000, 1, -1);

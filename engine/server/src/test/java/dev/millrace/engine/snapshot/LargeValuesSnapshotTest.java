@@ -116,7 +116,7 @@ class LargeValuesSnapshotTest {
   @TempDir private Path directory;
 
   @Test
-  void shouldSaveLargeValuesAsOfTheSnapshotPoint() throws Exception {
+  void aSnapshotShouldExcludeLaterWritesToLargeValues() throws Exception {
     long seed = Long.getLong("millrace.seed", 1);
     System.out.println("seed " + seed);
     SplittableRandom random = new SplittableRandom(seed);

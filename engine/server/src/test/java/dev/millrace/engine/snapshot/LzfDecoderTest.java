@@ -44,7 +44,7 @@ class LzfDecoderTest {
   }
 
   @Test
-  void shouldExpandRunsOfEveryLengthAndDistance() {
+  void shouldDecodeBackReferencesOfEveryLengthAndDistance() {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < 2000; i++) {
       Sample sample = Sample.of(random);

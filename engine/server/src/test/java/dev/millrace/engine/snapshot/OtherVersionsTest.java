@@ -47,7 +47,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldReadFunctionsOfAReleaseCandidateAsRedisDoes() throws IOException {
+  void shouldReadThePreReleaseFunctionFormat() throws IOException {
     Rdb rdb = new Rdb(10).octets(246).string("one").string("LUA").octets(0).string("return 1");
     rdb.octets(246).string("two").string("LUA").octets(1).string("what it does").string("return 2");
     assertThat(RdbImage.read(rdb.end(true)).functions).isEqualTo("#!LUA name=two\nreturn 2");
@@ -145,7 +145,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void restoreShouldNameTheTypeUnlessRedis7WouldReadThePayload() {
+  void restoreErrorsShouldNameUnsupportedTypesInNewerPayloads() {
     assertThat(restoreJson(12))
         .isEqualTo(
             "-ERR Bad data format: unsupported module type ReJSON-RL (encoding version 3), in key"
@@ -173,7 +173,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldKeepAScoreOfMinusZeroThatAnOldServerHasWritten() throws IOException {
+  void shouldKeepNegativeZeroScoresFromOldRdbFiles() throws IOException {
     Rdb rdb = new Rdb(9).octets(12).string("z").octets(18).int32(18).int32(13).octets(2, 0);
     load(rdb.octets(0, 1, 'a', 3, 2, '-', '0', 0xff));
     assertThat(ask("ZSCORE z a")).isEqualTo("-0");

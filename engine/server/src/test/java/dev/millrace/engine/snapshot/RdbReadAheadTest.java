@@ -56,7 +56,7 @@ class RdbReadAheadTest {
   }
 
   @Test
-  void shouldFallBackToTheReaderForDataThatExceedsAChunk() throws IOException {
+  void shouldReadValuesLargerThanAChunk() throws IOException {
     Map<String, byte[]> keys = new LinkedHashMap<>();
     SplittableRandom random = new SplittableRandom(2);
     for (int i = 0; i < 40; i++) {
@@ -84,7 +84,7 @@ class RdbReadAheadTest {
 
   @ParameterizedTest
   @CsvSource({"1", "7", "33", "100000"})
-  void shouldFindEveryKeyWhereverTheChunksEnd(int piece) throws IOException {
+  void shouldFindEveryKeyForAnyChunkSize(int piece) throws IOException {
     Rdb rdb = new Rdb(13).octets(250).string("aux").octets(0xc1, 1, 2).octets(254, 0, 251, 7, 1);
     rdb.octets(252).int64(1).octets(249, 5, 0).string("expires").octets(0xc2).int32(1);
     rdb.octets(0, 0xc3, 5, 6, 1, 'a', 'b', 0x40, 1).string("of a compressed key");

@@ -58,7 +58,7 @@ class RdbWithRedisTest {
   }
 
   @Test
-  void shouldWriteExpiriesDatabasesAndReplicationPointAsRedisReadsThem() throws Exception {
+  void shouldWriteMetadataThatRedisCanRead() throws Exception {
     long expireAt = 4_102_444_800_123L;
     try (FileChannel file =
             FileChannel.open(
@@ -108,7 +108,7 @@ class RdbWithRedisTest {
   }
 
   @Test
-  void shouldKeepIdleTimeAndFrequencyThroughRedis() throws Exception {
+  void shouldReadLruAndLfuMetadataSavedByRedis() throws Exception {
     try (RealRedis redis = RealRedis.startIn(directory, "--maxmemory-policy", "allkeys-lfu")) {
       redis.client().text("SET", "k", "v");
       redis.client().text("SAVE");

@@ -17,7 +17,7 @@ class BitCombinerTest {
 
   @ParameterizedTest
   @EnumSource
-  void blocksWordsAndBytesGiveWhatOneByteAtATimeGives(Operation operation) {
+  void combineShouldMatchAByteByByteComputation(Operation operation) {
     try (Region region = new Region(2 * BYTES_MAX + 16)) {
       for (int round = 0; round < 30; round++) {
         int length = 1 + random.nextInt(BYTES_MAX);
@@ -45,7 +45,7 @@ class BitCombinerTest {
   }
 
   @Test
-  void theOneBitThatDiffersIsFoundAndCountedInEveryRange() {
+  void shouldFindAndCountASingleBitInAnyRange() {
     try (Region region = new Region(100)) {
       for (int round = 0; round < 20_000; round++) {
         int bit = random.nextInt(2);

@@ -86,7 +86,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void servingABlockedClientShouldNotSignalItsKeyAsReadyAgain() {
+  void chainedBlockingMovesShouldBeServedInRedisOrder() {
     talk.play(
         """
         1* BLMOVE|b|d|RIGHT|LEFT|0
@@ -102,7 +102,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
-  void blockedClientsShouldSeeOnlyATransactionsFinalState() {
+  void blockedClientsShouldNotSeeIntermediateTransactionState() {
     talk.play(
         """
         1* BLPOP|a|0

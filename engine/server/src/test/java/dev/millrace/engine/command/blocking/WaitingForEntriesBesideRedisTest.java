@@ -31,7 +31,7 @@ class WaitingForEntriesBesideRedisTest {
   }
 
   @Test
-  void shouldServeReadersFromTheStreamThatGetsAnEntry() {
+  void xaddShouldUnblockReadersOfTheSameStream() {
     talk.play(
         """
         0* XREAD|BLOCK|0|STREAMS|k|other|$|$
@@ -142,7 +142,7 @@ class WaitingForEntriesBesideRedisTest {
   }
 
   @Test
-  void shouldDeliverEachEntryToOneBlockedConsumerInFifoOrder() {
+  void shouldServeBlockedConsumersInFifoOrder() {
     talk.play(
         """
         3 XGROUP|CREATE|k|g|$|MKSTREAM

@@ -21,7 +21,7 @@ class WaitingStreamTest {
   @TempDir Path directory;
 
   @Test
-  void shouldPropagatePopsAfterThePushThatUnblockedThem() throws IOException {
+  void shouldPropagateThePushBeforeTheUnblockedPops() throws IOException {
     try (Conversation talk =
         new Conversation(
             directory, 6, "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0")) {
@@ -56,7 +56,7 @@ class WaitingStreamTest {
   }
 
   @Test
-  void shouldDeleteAKeyThatExpiresBeforeABlockedClientIsServed() throws IOException {
+  void shouldNotServeABlockedClientFromAnExpiredKey() throws IOException {
     try (Conversation talk =
         new Conversation(
             directory,

@@ -22,7 +22,7 @@ class LaterPayloadTest {
   @AutoClose private final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1);
 
   @Test
-  void shouldPropagateThePayloadThatThisServerDumps() {
+  void restoreShouldPropagateAReencodedPayload() {
     assertThat(runner.wire("RESTORE", "s", 5_000, STREAM)).isEqualTo("+OK\r\n");
 
     List<String> effect = runner.takeStreamArguments().getLast();
@@ -34,7 +34,7 @@ class LaterPayloadTest {
   }
 
   @Test
-  void shouldAddNoOptionForAKeyWithoutExpiry() {
+  void shouldNotAddAbsttlForAKeyWithoutExpiry() {
     runner.wire("RESTORE", "s", 0, STREAM, "REPLACE");
 
     List<String> effect = runner.takeStreamArguments().getLast();

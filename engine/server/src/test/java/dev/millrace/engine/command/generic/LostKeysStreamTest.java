@@ -71,7 +71,7 @@ class LostKeysStreamTest {
   }
 
   @Test
-  void shouldPropagateOneDelPerEvictedKeyBeforeTheTriggeringCommand() throws IOException {
+  void shouldPropagateOneDelPerEvictedKey() throws IOException {
     talk.play(
         """
         0 SET|x1|1

@@ -20,7 +20,7 @@ class SlotDeletionTest {
   @TempDir Path directory;
 
   @Test
-  void shouldReplaySlotDeletionsFromAnAofButRejectThemFromClients() throws IOException {
+  void shouldAcceptSlotDeletionsFromTheAofButNotFromClients() throws IOException {
     // The slots of a, b and c are 15495, 3300 and 7365.
     List<String> stream =
         List.of(

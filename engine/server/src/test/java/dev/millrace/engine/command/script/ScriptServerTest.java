@@ -154,7 +154,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shutdownShouldAbortASlowScriptWithoutPersistingItsWrites() {
+  void shutdownShouldDiscardTheWritesOfARunningScript() {
     try (InProcessServer server = start("--appendonly", "yes");
         RespClient slow = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
@@ -169,7 +169,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void shouldPersistLibrariesInAofSegmentsAndBases() {
+  void functionLibrariesShouldSurviveRestartsAndAofRewrites() {
     String library =
         "#!lua name=l\nredis.register_function('twice', function(k) redis.call('incr', k[1])"
             + " return redis.call('incr', k[1]) end)";
@@ -403,7 +403,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void debugSetDisableDenyScriptsShouldAllowNoscriptCommands() {
+  void aDebugSwitchShouldAllowNoscriptCommandsInScripts() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       String list = "return redis.call('client', 'id')";

@@ -67,7 +67,7 @@ class ClaimOrderTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void shouldClaimReleasedEntriesInTheOrderOfReleaseAndThenTheLongestIdle(long seed) {
+  void shouldClaimNackedEntriesBeforeIdleEntries(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Compaction compaction =
         new Compaction(runner.keyspace(), BlockMover.ofAllSlabs(runner.memory()));
@@ -169,7 +169,7 @@ class ClaimOrderTest {
   }
 
   @Test
-  void shouldFreeTheIndexWithItsGroup() {
+  void destroyingAGroupShouldFreeTheClaimIndex() {
     run("XGROUP CREATE s other 0 MKSTREAM");
     deliver(ENTRIES);
     run("XGROUP DESTROY s g");

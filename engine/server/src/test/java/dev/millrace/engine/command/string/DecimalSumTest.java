@@ -25,7 +25,7 @@ class DecimalSumTest {
   private final DecimalSum sum = new DecimalSum();
 
   @Test
-  void aSumThatIsNotDeclinedShouldEqualThatOfTheGeneralArithmetic() {
+  void fastPathSumsShouldMatchLongDoubleArithmetic() {
     RandomGenerator random = new SplittableRandom(1);
     int accepted = 0;
     for (int i = 0; i < PAIRS; i++) {
@@ -42,7 +42,7 @@ class DecimalSumTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0.37", "-0.001", "19.99", "1"})
-  void aCounterShouldNeverBeDeclined(String step) {
+  void typicalCountersShouldAlwaysUseTheFastPath(String step) {
     String value = "1000";
     sum.set(1000);
     for (int i = 0; i < 2000; i++) {
@@ -54,7 +54,7 @@ class DecimalSumTest {
 
   @ParameterizedTest
   @ValueSource(longs = {Long.MIN_VALUE, Long.MIN_VALUE + 1, Long.MAX_VALUE, Long.MAX_VALUE - 1, 0})
-  void theLargestIntegersShouldBeExactOrDeclined(long value) {
+  void extremeIntegersShouldNeverGiveAWrongSum(long value) {
     for (String step : new String[] {"0.5", "0.75", "-0.5", "-1", "1", "0", "-0.75"}) {
       sum.set(value);
       assertThat(plus(step)).isIn(Optional.empty(), Optional.of(expected("" + value, step)));
@@ -63,7 +63,7 @@ class DecimalSumTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "-", ".", "+1", "1e3", "inf", "0x10", " 1", "1 ", "1.2.3", "--1"})
-  void anyOtherTextShouldBeDeclined(String text) {
+  void shouldRejectTextThatIsNotAPlainDecimal(String text) {
     assertThat(sum.set(put(text), text.length())).isFalse();
   }
 

@@ -39,7 +39,7 @@ class LcsCommandTest {
   }
 
   @Test
-  void shouldRejectInputsWhoseTableExceedsProtoMaxBulkLen() {
+  void shouldLimitWorkingMemoryToProtoMaxBulkLen() {
     try (CommandRunner runner = new CommandRunner(1)) {
       runner.valueBytesMax(4 * 101 * 11);
       runner.wire("MSET", "a", "x".repeat(100), "b", "x".repeat(10), "c", "x".repeat(11));

@@ -55,7 +55,7 @@ class TransactionCommandsTest {
         "INCR l",
         "INCRBYFLOAT l 0.5"
       })
-  void shouldAbortWhenAWatchedKeyWasChangedBy(String command) {
+  void execShouldAbortWhenAWatchedKeyChanged(String command) {
     other.wire("MSET", "k", "v", "o", "w");
     assertThat(execAfter(command)).isEqualTo(ABORTED);
     assertThat(watcher.wire("EXEC")).isEqualTo("-ERR EXEC without MULTI\r\n");
@@ -81,7 +81,7 @@ class TransactionCommandsTest {
         "SET other 1",
         "FLUSHDB NOW"
       })
-  void shouldRunWhenNoWatchedKeyWasChangedBy(String command) {
+  void execShouldRunWhenNoWatchedKeyChanged(String command) {
     other.wire("MSET", "k", "v", "o", "w");
     assertThat(execAfter(command)).isEqualTo("*1\r\n:1\r\n");
   }
@@ -96,7 +96,7 @@ class TransactionCommandsTest {
   }
 
   @Test
-  void shouldNotAbortWhenTheSameKeyOfAnotherDatabaseWasChanged() {
+  void watchShouldIgnoreChangesInOtherDatabases() {
     watcher.wire("WATCH", "k");
     other.select(1).wire("SET", "k", "v");
     watcher.wire("MULTI");
@@ -105,7 +105,7 @@ class TransactionCommandsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UNWATCH", "MULTI DISCARD", "MULTI EXEC"})
-  void shouldUnwatchAllKeysAfter(String commands) {
+  void unwatchDiscardAndExecShouldClearWatchedKeys(String commands) {
     watcher.wire("WATCH", "k");
     for (String command : commands.split(" ")) {
       watcher.wire(command);
@@ -116,7 +116,7 @@ class TransactionCommandsTest {
   }
 
   @Test
-  void shouldPropagateATransactionAsOneUnit() {
+  void shouldPropagateATransactionInsideMultiExec() {
     watcher.wire("MULTI");
     watcher.wire("SET", "a", "1");
     watcher.wire("INCR", "a");

@@ -15,7 +15,7 @@ class LinkHistoryTest {
   }
 
   @Test
-  void shouldAddUpOutagesButNotTheWaitForTheFirstConnection() {
+  void disconnectTimeShouldExcludeTheInitialConnect() {
     history.attempted();
     history.up(5_000);
     history.lost(10_000);

@@ -39,7 +39,7 @@ class MasterHistoryTest {
   }
 
   @Test
-  void heldFromShouldBeTheOldestOffsetInBacklogOrAof() {
+  void shouldFindTheOldestOffsetInBacklogOrAof() {
     Map<String, String> fields = info(NONE, "-1");
     fields.put("log_first_byte_offset", "11");
     assertThat(MasterHistory.of(fields)).extracting(MasterHistory::heldFrom).isEqualTo(10L);

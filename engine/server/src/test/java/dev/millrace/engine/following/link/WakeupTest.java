@@ -53,7 +53,7 @@ class WakeupTest {
   }
 
   @Test
-  void anAckShouldBeDueOnlyWhenTheWritesBeforeTheRequestAreApplied() {
+  void getackShouldBeAnsweredAfterEarlierWritesAreApplied() {
     ReplicaProgress progress = new ReplicaProgress(() -> false);
     assertThat(progress.applied(10)).isFalse();
 

@@ -134,7 +134,7 @@ class LinkTest {
   }
 
   @Test
-  void bytesShouldBeSentInOrderForAnyRangeSize() throws IOException {
+  void bytesShouldBeSentInOrderForAnyChunkSize() throws IOException {
     Pair pair = connect();
     for (int rangeBytes : new int[] {Integer.MAX_VALUE / 2, 1_001, 70_000}) {
       byte[] bytes = randomBytes(MORE_THAN_A_SOCKET_HOLDS);
@@ -188,7 +188,7 @@ class LinkTest {
   }
 
   @Test
-  void waitingForAHalfClosedClientThatDoesNotReadShouldNotWakeTheLoop() throws Exception {
+  void aStalledHalfClosedClientShouldNotCauseABusyLoop() throws Exception {
     Pair pair = connect();
     pair.client.shutdownOutput();
     pollUntil(() -> pair.server.inputEnded);

@@ -25,7 +25,7 @@ class SimulatedDiskTest {
   private final Path file = disk.mount().getPath("/file");
 
   @Test
-  void aPowerCutKeepsWhatWasFsyncedAndMayLoseAnyOfTheRest() throws IOException {
+  void aPowerFailureLosesOnlyUnsyncedChanges() throws IOException {
     Set<String> outcomes = new TreeSet<>();
     for (int seed = 0; seed < 100; seed++) {
       WholeFile.write(file, file.resolveSibling("fresh"), "old".getBytes(StandardCharsets.UTF_8));
@@ -40,7 +40,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aPowerCutMayLeaveAHoleBeforeDataThatSurvives() throws IOException {
+  void aPowerFailureMayLeaveAHoleInAFile() throws IOException {
     Set<String> outcomes = new TreeSet<>();
     for (int seed = 0; seed < 100; seed++) {
       WholeFile.write(file, file.resolveSibling("fresh"), new byte[0]);
@@ -71,7 +71,7 @@ class SimulatedDiskTest {
   }
 
   @Test
-  void aDeletedFileStaysReadableAndKeepsItsSpaceUntilItsProcessEnds() throws IOException {
+  void aDeletedFileOccupiesSpaceUntilClosed() throws IOException {
     FileChannel open = FileChannel.open(Files.write(file, new byte[8192]));
     Files.delete(file);
     assertThat(open.read(ByteBuffer.allocate(10_000))).isEqualTo(8192);

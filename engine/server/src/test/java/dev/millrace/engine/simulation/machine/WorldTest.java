@@ -37,7 +37,7 @@ class WorldTest {
 
   @Test
   @Simulated
-  void keysExpireInVirtualTimeAndWhenTheClockJumps() {
+  void keyExpiryFollowsTheSimulatedClock() {
     SimulatedServer server = SimulatedServer.start();
     server.client().text("SET", "soon", "v", "EX", 30);
     server.client().text("SET", "late", "v", "EX", 3600);
@@ -154,7 +154,7 @@ class WorldTest {
   }
 
   @Test
-  void aFailureNamesItsSeedAndShowsTheEndOfTheTrace() {
+  void aFailureReportsTheSeedAndTheTrace() {
     World.Scenario scenario =
         world -> {
           world.sleep(Duration.ofSeconds(3));
@@ -174,7 +174,7 @@ class WorldTest {
   }
 
   @Test
-  void aWaitInRealTimeFailsTheRun() {
+  void sleepingInRealTimeFailsTheSimulation() {
     assertThatThrownBy(() -> World.run(1, _ -> Thread.sleep(60_000)))
         .hasMessageContaining("waits in real time");
   }

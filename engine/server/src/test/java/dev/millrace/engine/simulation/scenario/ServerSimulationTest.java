@@ -28,7 +28,7 @@ class ServerSimulationTest {
   }
 
   @Test
-  void invariantsShouldHoldUnderRandomFaultsWithSufficientCoverage() {
+  void invariantsShouldHoldUnderRandomFaults() {
     Tally tally = new Tally();
     // Do not require coverage of defragmentation, because few runs allocate enough memory to
     // trigger it.

@@ -99,28 +99,28 @@ class StockLoaderTest {
   }
 
   @Test
-  void aCleanlyStoppedReplicaShouldLoadIntoItsOwnDatabase() throws IOException {
+  void shouldLoadTheAofOfACleanlyStoppedReplica() throws IOException {
     leave(3, SimulatedServer::stop);
 
     assertThat(bothLoad()).isEqualTo(millracesDigest);
   }
 
   @Test
-  void aKilledReplicaOfDatabaseZeroShouldLoad() throws IOException {
+  void shouldLoadACrashedReplicasAofForDatabaseZero() throws IOException {
     leave(0, SimulatedServer::kill);
 
     assertThat(bothLoad()).isEqualTo(millracesDigest);
   }
 
   @Test
-  void aKilledReplicaOfAnotherDatabaseShouldBeRefused() throws IOException {
+  void shouldRefuseACrashedReplicasAofForOtherDatabases() throws IOException {
     leave(3, SimulatedServer::kill);
 
     bothRefuse();
   }
 
   @Test
-  void withoutTheBarrierItsWritesWouldGoToDatabaseZero() throws IOException {
+  void redisWouldLoadWrongDataWithoutTheManifestGuard() throws IOException {
     leave(3, SimulatedServer::kill);
     String manifest = new String(files.get(StockLoader.MANIFEST), StandardCharsets.US_ASCII);
     files.put(
@@ -131,7 +131,7 @@ class StockLoaderTest {
   }
 
   @Test
-  void aTornLastSegmentShouldLoadUpToItsLastCommand() throws IOException {
+  void aTruncatedLastSegmentShouldLoadPartially() throws IOException {
     leave(0, SimulatedServer::kill);
     truncate(files.lastKey());
 
@@ -139,7 +139,7 @@ class StockLoaderTest {
   }
 
   @Test
-  void aTornEarlierSegmentShouldBeRefused() throws IOException {
+  void aTruncatedMiddleSegmentShouldBeRefused() throws IOException {
     leave(0, SimulatedServer::kill);
     truncate(files.lowerKey(files.lastKey()));
 
