@@ -11,7 +11,7 @@ public final class UserData {
 
   private UserData() {}
 
-  /** Applies the directive. */
+  /** Applies the {@code hide-user-data-from-log} setting. */
   public static void hideFromLog(boolean hide) {
     hidden = hide;
   }

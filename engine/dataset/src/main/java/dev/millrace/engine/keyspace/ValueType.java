@@ -4,9 +4,10 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Dict;
 
 /**
- * The type-specific operations that the keyspace needs. The keyspace moves and copies a value's
- * inline part (see {@link Entry}) as plain bytes. The type handles only external memory, and only
- * for entries that it marked as external.
+ * The type-specific operations that the keyspace needs. A value has an inline part inside its
+ * {@link Entry}, and may own external memory outside the entry. The keyspace moves and copies the
+ * inline part as plain bytes. A {@code ValueType} manages only the external memory, and only for
+ * entries that it marked as external.
  *
  * <p>Registered once per type by {@link Keyspace#register}. Owned by: executor thread.
  */
@@ -17,16 +18,19 @@ public interface ValueType {
   /** The value's encoding, as reported by OBJECT ENCODING. */
   String encodingName(long entry);
 
-  /** The allocated size of the value's external memory. */
+  /** The number of bytes allocated for the value outside its entry. */
   long externalBytes(long entry);
 
   /**
-   * The approximate number of blocks to free. A value with more than {@link LazyFree#EAGER_EFFORT}
-   * is freed incrementally.
+   * Estimates the number of memory blocks to free. A value with more than {@link
+   * LazyFree#EAGER_EFFORT} blocks is freed incrementally.
    */
   long freeEffort(long entry);
 
-  /** Whether a snapshot is still reading the value's external memory, which delays freeing. */
+  /**
+   * Whether a snapshot is still reading the value's external memory. If so, that memory cannot be
+   * freed yet.
+   */
   default boolean isBeingSaved(long entry) {
     return false;
   }
@@ -40,19 +44,19 @@ public interface ValueType {
   boolean freeSome(long entry, int effort);
 
   /**
-   * The state address (see {@link Dict#store}) of the dict used for member lookups, or 0 if the
-   * value has none.
+   * Returns the dict that holds the value's members, as the address of its stored state (see {@link
+   * Dict#store}). Returns 0 if the value has no dict.
    */
   default long membersDict(long entry) {
     return 0;
   }
 
   /**
-   * Deletes some expired fields, and the key if it becomes empty. Called only for an entry that
-   * {@link Entry#hasExpiringFields}.
+   * Deletes some expired fields, and deletes the key if no field remains. Called only if {@link
+   * Entry#hasExpiringFields} is true.
    *
    * @param effort the approximate number of fields to examine
-   * @return the number deleted
+   * @return the number of fields deleted
    */
   default int expireSome(Database database, long entry, int effort) {
     return 0;
@@ -68,11 +72,11 @@ public interface ValueType {
   boolean compact(long entry, CompactionCursor cursor, BlockMover mover);
 
   /**
-   * Gives a copy its own external memory.
+   * Completes a deep copy of a value by duplicating its external memory.
    *
-   * @param from the original
-   * @param to a new entry whose inline value is byte for byte the original's, and still refers to
-   *     the original's memory
+   * @param from the original entry
+   * @param to the new entry; its inline value was copied byte for byte, so it still points to the
+   *     original's memory
    */
   void duplicate(long from, long to);
 }

@@ -17,7 +17,7 @@ public final class Watcher {
     return first != null;
   }
 
-  /** The number of keys that it watches. */
+  /** The number of keys that the client watches. */
   public int keys() {
     return keys;
   }

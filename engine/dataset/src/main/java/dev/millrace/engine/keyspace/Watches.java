@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
  * The WATCH registry, indexed by database and key. Commands report every key change with {@link
  * #touched}, which costs one comparison while no key is watched.
  *
- * <p>Expiry follows Redis 7.0: deleting a key that had already expired when it was watched does not
- * abort the transaction. A key that expires while watched aborts it, even before it is deleted.
+ * <p>Expiry follows Redis 7.0. If a key had already expired at the time of WATCH, deleting the key
+ * does not abort the transaction. If a key expires after WATCH, the transaction aborts even if the
+ * key has not been deleted yet.
  *
  * <p>Owned by: executor thread.
  */
@@ -65,7 +66,8 @@ public final class Watches implements AutoCloseable {
       return;
     }
     Key key = keys.findOrAdd(database.index(), keyAddress, keyLength, hash);
-    // A duplicate would be in both lists, so stop at the end of the shorter one.
+    // Check whether the client already watches this key. Such a watch would be in both the client's
+    // list and the key's list, so the search can stop at the end of the shorter list.
     Watch mine = watcher.first;
     Watch others = key.first;
     while (mine != null && others != null) {
@@ -86,7 +88,10 @@ public final class Watches implements AutoCloseable {
     key.first = watch;
   }
 
-  /** Removes a client's watches and clears its dirty flag: UNWATCH, EXEC, DISCARD, disconnect. */
+  /**
+   * Removes a client's watches and clears its dirty flag. Called on UNWATCH, EXEC, DISCARD and
+   * disconnect.
+   */
   public void unwatch(Watcher watcher) {
     forget(watcher);
     watcher.changed = false;
@@ -124,7 +129,7 @@ public final class Watches implements AutoCloseable {
     }
   }
 
-  /** A database is about to be flushed. */
+  /** Call before a database is flushed. */
   public void flushing(Database database) {
     replacing(database, null);
   }
@@ -136,7 +141,7 @@ public final class Watches implements AutoCloseable {
     }
   }
 
-  /** Two databases are about to be swapped. */
+  /** Call before two databases are swapped. */
   public void swapping(Database a, Database b) {
     if (a != b) {
       replacing(a, b);
@@ -194,7 +199,7 @@ public final class Watches implements AutoCloseable {
       } else if (!watch.expired && !was && willBeExpired) {
         watch.expired = true;
       } else if (!watch.expired || !willBeExpired) {
-        // Leave its watches linked until UNWATCH, because the lists are being iterated.
+        // Leave this client's watches linked until UNWATCH, because the lists are being iterated.
         watch.watcher.changed = true;
       }
     }

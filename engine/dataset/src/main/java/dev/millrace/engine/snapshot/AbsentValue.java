@@ -6,8 +6,8 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Skips a value of an unsupported type: a module value whose ID has been read, or a Redis 8.8
- * array.
+ * Skips an RDB value of an unsupported type: a module value or a Redis 8.8 array. For a module
+ * value, the caller has already read the module ID.
  *
  * <pre>
  * array    count  0 | 1 insert-index  { index  tag  string | 8 bytes }*

@@ -6,13 +6,13 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Copies the parts of a value into snapshot chunks, without allocating. The snapshot thread encodes
- * them.
+ * Copies the parts of a value (lengths, strings and numbers) into snapshot chunks, without
+ * allocating. The snapshot thread then encodes the parts as RDB.
  *
  * <p>Owned by: executor thread.
  */
 class ChannelSink implements ValueSink {
-  /** The opcode of an aux field, the length of its name and the name: two words of eight bytes. */
+  /** The 16-byte prefix of an annotation's aux field: the opcode, the name length and the name. */
   private static final ByteBuffer ANNOTATION_HEAD =
       ByteBuffer.allocate(2 * Long.BYTES)
           .order(ByteOrder.LITTLE_ENDIAN)
@@ -32,12 +32,17 @@ class ChannelSink implements ValueSink {
     this.channel = channel;
   }
 
-  /** Prepares and returns the lane for the next part. */
+  /**
+   * Prepares and returns the {@link SnapshotLane} to which the next part of the value is written.
+   */
   SnapshotLane lane() {
     return SnapshotLane.MAIN;
   }
 
-  /** Sets the key and metadata for the next value, which must start with its type. */
+  /**
+   * Sets the key and metadata for the next value. The first call for that value must be {@link
+   * #type}.
+   */
   void key(
       int ofDatabase, long address, int length, long expireAt, long idle, int accessFrequency) {
     database = ofDatabase;

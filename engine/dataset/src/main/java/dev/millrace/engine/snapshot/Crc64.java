@@ -26,7 +26,10 @@ public final class Crc64 {
   private static final int ROW = 256;
   private static final int BLOCK_BYTES = 4 * SLICES;
 
-  /** Short calls get the loop JIT-compiled early and only once, avoiding on-stack replacement. */
+  /**
+   * Limits the work per call, so that the JIT compiles the loop early and only once, without
+   * on-stack replacement.
+   */
   private static final int BLOCKS_PER_CALL = 64;
 
   private static final int NEXT_WORD = 0;
@@ -37,7 +40,7 @@ public final class Crc64 {
 
   private Crc64() {}
 
-  /** Continues {@code crc} over {@code bytes} bytes at that address. */
+  /** Updates {@code crc} with {@code bytes} bytes of off-heap memory at {@code address}. */
   public static long update(long crc, long address, long bytes) {
     long at = address;
     long end = address + bytes;
@@ -56,7 +59,9 @@ public final class Crc64 {
     return state;
   }
 
-  /** Continues {@code crc} over {@code bytes} bytes of {@code source} from {@code position}. */
+  /**
+   * Updates {@code crc} with {@code bytes} bytes of {@code source}, starting at {@code position}.
+   */
   public static long update(long crc, MemorySegment source, long position, long bytes) {
     long at = position;
     long end = position + bytes;
@@ -70,7 +75,7 @@ public final class Crc64 {
     return state;
   }
 
-  /** Continues {@code crc} over a part of an array. */
+  /** Updates {@code crc} with a range of an array. */
   public static long update(long crc, byte[] source, int offset, int length) {
     return update(crc, MemorySegment.ofArray(source), offset, length);
   }
@@ -87,14 +92,17 @@ public final class Crc64 {
       third = step(third ^ Memory.getLong(at + 2 * SLICES), NEXT_BLOCK);
       fourth = step(fourth ^ Memory.getLong(at + 3 * SLICES), NEXT_BLOCK);
     }
-    // The last block joins the lanes.
+    // Combine the four interleaved CRCs while processing the last block.
     long state = step(first ^ Memory.getLong(last), NEXT_WORD);
     state = step(state ^ second ^ Memory.getLong(last + SLICES), NEXT_WORD);
     state = step(state ^ third ^ Memory.getLong(last + 2 * SLICES), NEXT_WORD);
     return step(state ^ fourth ^ Memory.getLong(last + 3 * SLICES), NEXT_WORD);
   }
 
-  /** A word's CRC contribution, advanced by one word or one block as selected by {@code rows}. */
+  /**
+   * Computes the CRC contribution of one 8-byte word. {@code rows} selects the lookup tables that
+   * advance the CRC by either one word or one block.
+   */
   private static long step(long word, int rows) {
     int low = (int) word;
     int high = (int) (word >>> 32);

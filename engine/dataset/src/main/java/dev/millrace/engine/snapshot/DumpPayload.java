@@ -12,7 +12,8 @@ import java.io.IOException;
  * type (1 byte)  value  annotations  version (2 bytes, little-endian)  crc64 (8 bytes, little-endian)
  * </pre>
  *
- * <p>Redis and Valkey stop reading after the value, so they accept a payload with annotations.
+ * <p>Annotations are Millrace-specific metadata. Redis and Valkey stop reading after the value, so
+ * they accept a payload with annotations.
  *
  * <p>An instance encodes or decodes one payload at a time; the result is valid until the next call.
  *
@@ -163,7 +164,10 @@ public final class DumpPayload implements AutoCloseable {
     return type == RdbFormat.TYPE_STRING;
   }
 
-  /** The single-use source for a non-string value, which has not been validated yet. */
+  /**
+   * Returns the source from which a non-string value can be read once. The value has not been
+   * validated yet.
+   */
   public ValueSource source() {
     return source;
   }

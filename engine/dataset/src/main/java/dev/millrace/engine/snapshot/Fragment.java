@@ -3,8 +3,9 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * The header of a fragment: consecutive parts of an incrementally saved value. A chunk of the
- * {@link SnapshotLane#SLICES} lane is a sequence of fragments.
+ * Accessors for the header of a fragment. A fragment holds consecutive parts of a large value that
+ * is saved incrementally. Each chunk of the {@link SnapshotLane#SLICES} lane is a sequence of
+ * fragments.
  *
  * <pre>
  *   0       4       8      12    16     24    32     40
@@ -15,7 +16,7 @@ import dev.millrace.engine.memory.Memory;
  *   next            in the scratch file: the fragment that continues it, or 0
  * </pre>
  *
- * <p>Static functions over an address.
+ * <p>All methods are static and take the fragment's address.
  */
 final class Fragment {
   static final int HEADER_BYTES = 40;
@@ -24,10 +25,10 @@ final class Fragment {
   /** A fragment that continues the previous fragment of the same value. */
   static final int CONTINUED = 0;
 
-  /** A fragment with its own sort key within the value. */
+  /** A fragment whose position within the value is given by its own sort key. */
   static final int PLACED = 1;
 
-  /** Like {@link #PLACED}, and completes the value. */
+  /** The final fragment of a value. It has a sort key, like {@link #PLACED}. */
   static final int LAST = 2;
 
   private static final int BYTES = 4;

@@ -3,8 +3,9 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.value.SliceSink;
 
 /**
- * Copies the parts of an incrementally saved value into {@link Fragment}s. The sections written up
- * front (the frame) have even gap numbers; the gaps that are filled later have odd ones.
+ * Copies the parts of an incrementally saved value into {@link Fragment}s. The value's outline (the
+ * frame) is written first, with gaps that are filled later. Sections are numbered in file order:
+ * frame sections get even numbers, and gaps get odd numbers.
  *
  * <p>Owned by: executor thread.
  */
@@ -14,7 +15,8 @@ final class FragmentSink extends ChannelSink implements SliceSink {
   private final int value;
   private int frameGap;
 
-  // The end of the previous range. An adjacent range extends the same fragment.
+  // Where the last range passed to atRange() ended. If the next range starts there, it extends the
+  // same fragment.
   private int rangeGap;
   private long rangeEnd = NO_RANGE;
 

@@ -14,7 +14,10 @@ public record KeySaveRest(int microsPerKey) {
   /** No delay. */
   public static final KeySaveRest NONE = new KeySaveRest(0);
 
-  /** Sleeps for the delay of {@code keys} keys, returning early if the snapshot is cancelled. */
+  /**
+   * Sleeps for the per-key delay multiplied by {@code keys}. Returns early if the snapshot is
+   * cancelled.
+   */
   void after(Environment environment, long keys, BooleanSupplier givenUp) {
     if (keys <= 0 || microsPerKey == 0) {
       return;

@@ -24,7 +24,7 @@ public final class KeyspaceLoader implements RdbVisitor {
   /** Pass as the current time to load expired keys too. */
   public static final long KEEP_EXPIRED = Long.MIN_VALUE;
 
-  /** A lower bound for the encoded size of all but the shortest key-value pairs. */
+  /** The assumed minimum size of a key-value pair in an RDB. Only very short pairs are smaller. */
   private static final int KEY_BYTES_MIN = 8;
 
   private final Keyspace keyspace;
@@ -44,8 +44,8 @@ public final class KeyspaceLoader implements RdbVisitor {
 
   /**
    * @param nowMillis keys that expired before this time (Unix milliseconds) are skipped, as on a
-   *     master. Use {@link #KEEP_EXPIRED} on a replica or before an AOF replay, where a DEL will
-   *     follow
+   *     master. Use {@link #KEEP_EXPIRED} on a replica or before an AOF replay, because the
+   *     replication stream will delete those keys
    */
   public KeyspaceLoader(Keyspace keyspace, long nowMillis) {
     this.keyspace = keyspace;
@@ -60,13 +60,19 @@ public final class KeyspaceLoader implements RdbVisitor {
     return aux;
   }
 
-  /** Sets the time (Unix milliseconds) for counting keys as expired, even if they are loaded. */
+  /**
+   * Makes {@link #keysExpired} count the keys that expired before this time (Unix milliseconds),
+   * even if those keys are loaded.
+   */
   public KeyspaceLoader countingExpiredAt(long millis) {
     countedBefore = millis;
     return this;
   }
 
-  /** Sets the listener for function library sources. An exception from it aborts the load. */
+  /**
+   * Sets the listener that receives the source code of each function library. If the listener
+   * throws, the load is aborted.
+   */
   public KeyspaceLoader onFunctionLibrary(Consumer<byte[]> listener) {
     libraries = listener;
     return this;
@@ -108,7 +114,9 @@ public final class KeyspaceLoader implements RdbVisitor {
     return keysExpired;
   }
 
-  /** Number of keys skipped as empty collections, which no server should write. */
+  /**
+   * Number of keys skipped because their collection was empty. No server should write such keys.
+   */
   public long keysEmpty() {
     return keysEmpty;
   }
@@ -136,7 +144,10 @@ public final class KeyspaceLoader implements RdbVisitor {
     keyspace.database(database).reserve(room, Math.min(expiring, room));
   }
 
-  /** Prefetches the bucket: in a large table, its cache miss dominates the cost of a short key. */
+  /**
+   * Prefetches the key's hash bucket. In a large table, the cache miss on the bucket is the main
+   * cost of loading a short key.
+   */
   @Override
   public void expect(int database, long hash, boolean expires) {
     Database into = keyspace.database(database);

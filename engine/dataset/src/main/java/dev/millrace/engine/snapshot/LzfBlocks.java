@@ -5,11 +5,11 @@ import com.ning.compress.lzf.LZFChunk;
 import com.ning.compress.lzf.util.ChunkEncoderFactory;
 
 /**
- * Block-wise LZF compression.
+ * Compresses a string with LZF, one block at a time.
  *
  * <p>RDB stores raw LZF: literal runs ({@code 000nnnnn}, then n + 1 bytes) and back references. The
- * library's chunks are raw LZF after a 7-byte header. References never cross chunks, so the
- * concatenated chunk bodies form a valid LZF string.
+ * LZF library produces chunks, each a 7-byte header followed by raw LZF. References never cross
+ * chunks, so the concatenated chunk bodies form a valid LZF string.
  *
  * <p>Owned by: one thread.
  */
@@ -39,7 +39,10 @@ final class LzfBlocks {
     return end < 0 || bytes >= length ? -1 : bytes;
   }
 
-  /** Encodes a block as literal runs; returns the output size, which is 1/32 larger. */
+  /**
+   * Encodes a block as uncompressed literal runs. Returns the output size, which is 1/32 larger
+   * than the input.
+   */
   int packLiterally(byte[] block, int length) {
     int to = packedOffset();
     for (int from = 0; from < length; from += LITERAL_RUN_BYTES) {

@@ -5,10 +5,12 @@ import dev.millrace.engine.memory.Memory;
 /**
  * Decompresses an untrusted LZF string between off-heap buffers.
  *
- * <p>The library's decoder needs its own chunk format in arrays, and relies on array bounds checks
- * to catch some corruption. This decoder checks every read and write explicitly. Most runs are too
- * short to justify calling {@link Memory#copy}, so they are copied in whole words, overshooting
- * where both buffers allow.
+ * <p>The LZF library's decoder is not used: it accepts only its own chunk format in Java arrays,
+ * and relies on array bounds checks to catch some corruption. This decoder checks every read and
+ * write explicitly.
+ *
+ * <p>Most runs are too short to justify calling {@link Memory#copy}, so they are copied in 8-byte
+ * words. Such a copy may go past the end of the run if both buffers have room.
  *
  * <pre>
  * 000nnnnn                    n + 1 literal bytes follow
@@ -78,7 +80,7 @@ final class LzfDecoder {
     return out == outEnd;
   }
 
-  /** Reads the second word after writing the first, so the ranges may overlap by one word. */
+  /** Copies two 8-byte words, one after the other, so source and target may overlap by one word. */
   private static void copyTwoWords(long from, long to) {
     Memory.putLong(to, Memory.getLong(from));
     Memory.putLong(to + WORD, Memory.getLong(from + WORD));
@@ -88,7 +90,7 @@ final class LzfDecoder {
   private static void copyBack(long out, long distance, int length) {
     long from = out - distance;
     long end = out + length;
-    // Each copy doubles the length available to the next one.
+    // Each copy doubles the repeated pattern, so the next copy can be twice as long.
     for (long to = out; to < end; to += to - from) {
       Memory.copy(from, to, Math.min(to - from, end - to));
     }

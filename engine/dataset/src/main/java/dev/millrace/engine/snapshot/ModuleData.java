@@ -3,7 +3,7 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.value.ModuleRdb;
 import java.io.IOException;
 
-/** Skips module data in an RDB, which is self-delimiting. */
+/** Skips module data in an RDB. The encoding is self-delimiting, so the module is not needed. */
 final class ModuleData {
   private static final int CLASS_BYTES = 4;
 

@@ -5,8 +5,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the parts of a value directly into an in-memory output. A failure (output over 2 GiB) is
- * deferred until {@link #rethrow}, and later parts are dropped.
+ * Encodes a value directly into an in-memory DUMP payload. If the output exceeds 2 GiB, the rest of
+ * the value is dropped and the failure is deferred until {@link #rethrow}.
  *
  * <p>Owned by: executor thread.
  */

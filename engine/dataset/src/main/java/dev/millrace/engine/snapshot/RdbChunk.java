@@ -4,17 +4,20 @@ import dev.millrace.engine.memory.Region;
 import java.nio.ByteBuffer;
 
 /**
- * A chunk of an RDB file. The unconsumed end of the previous chunk is copied in front of it, so
- * that strings stay contiguous.
+ * A buffer that holds one chunk of an RDB file. The unread end of the previous chunk is copied in
+ * front of the data, so that a string that spans both chunks is contiguous.
  *
  * <pre>
  *   [ carry-over of up to {@value #ROOM_BYTES} bytes | data | hints ]
  * </pre>
  *
- * <p>Owned by: one thread at a time; handing it over publishes it.
+ * <p>Owned by: one thread at a time; the handoff between threads guarantees memory visibility.
  */
 final class RdbChunk implements AutoCloseable {
-  /** The longest string that is returned in place, without copying. */
+  /**
+   * Size of the carry-over area before the data. Strings up to this length are returned without
+   * copying.
+   */
   static final int ROOM_BYTES = 128 << 10;
 
   static final int DATA_BYTES = 256 << 10;
@@ -22,7 +25,7 @@ final class RdbChunk implements AutoCloseable {
   private final Region region = new Region(ROOM_BYTES + DATA_BYTES + RdbHints.BYTES);
   private final ByteBuffer view = region.view();
 
-  /** Precomputed results for the strings and keys that end in this chunk. */
+  /** The precomputed key hashes and decompressed strings for items that end in this chunk. */
   final RdbHints hints = new RdbHints(region.address() + ROOM_BYTES + DATA_BYTES);
 
   /** Number of bytes read. */

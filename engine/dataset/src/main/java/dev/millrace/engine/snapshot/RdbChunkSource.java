@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 
 /**
- * The first stage of a load, one chunk per step: reads an RDB, computes its checksum, expands its
- * strings and hashes its keys. It starts no thread and touches no keyspace.
+ * The first stage of loading an RDB. Each call reads one chunk, updates the checksum, decompresses
+ * the strings and hashes the keys. This class starts no thread and does not access the keyspace.
  *
  * <p>Owned by: the thread that calls {@link #fill}.
  */
@@ -18,7 +18,7 @@ final class RdbChunkSource implements WorkAhead.Work<RdbChunk>, AutoCloseable {
 
   /**
    * @param source a blocking channel; not closed here
-   * @param checksum compute it (setting {@code rdbchecksum})
+   * @param checksum whether to compute the checksum (setting {@code rdbchecksum})
    */
   RdbChunkSource(ReadableByteChannel source, boolean checksum, KeyHashing hashing) {
     this.source = source;

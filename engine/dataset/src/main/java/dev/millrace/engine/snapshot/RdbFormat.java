@@ -26,18 +26,21 @@ import java.nio.charset.StandardCharsets;
  * before it; a value of zero means that none was computed.
  */
 public final class RdbFormat {
-  /** The version written: that of Redis 7.0, which every later server reads. */
+  /**
+   * The RDB version that Millrace writes. It is the version of Redis 7.0, which every later server
+   * can read.
+   */
   public static final int VERSION_WRITTEN = 10;
 
   /**
-   * The newest version whose types are all known, that of Redis 8.10. Newer files can be read if
-   * they contain only known types.
+   * The RDB version of Redis 8.10, the newest for which all value types are recognized. Newer files
+   * can be read if they contain only known types.
    */
   public static final int VERSION_NEWEST = 15;
 
   /**
-   * The first Valkey-specific version (Valkey 9.0), and the newest whose types are all known. Its
-   * files begin with VALKEY and three digits.
+   * The RDB version of Valkey 9.0, the first that is specific to Valkey. Later Valkey versions may
+   * have unknown value types. These files begin with VALKEY and three digits.
    */
   public static final int VERSION_VALKEY = 80;
 
@@ -57,7 +60,10 @@ public final class RdbFormat {
 
   static final int VERSION_WITH_CHECKSUM = 5;
 
-  /** The aux field that holds an annotation of the value before it. Its length must stay 14. */
+  /**
+   * The name of the aux field that holds Millrace-specific metadata for the preceding value. The
+   * name must stay 14 bytes long.
+   */
   static final String AUX_ANNOTATION = "millrace-value";
 
   static final int OPCODE_HASH_TEMPLATE = 242;
@@ -125,7 +131,7 @@ public final class RdbFormat {
     return version <= VERSION_NEWEST || version == VERSION_VALKEY;
   }
 
-  /** The value type that a type byte stands for in an RDB of that version. */
+  /** Converts a type byte to a value type code, taking the RDB version into account. */
   static int type(int octet, int version) {
     return isOfValkey(version) && octet >= TYPE_VALKEY_FIRST ? TYPE_OF_VALKEY + octet : octet;
   }

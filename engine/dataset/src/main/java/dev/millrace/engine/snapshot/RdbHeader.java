@@ -32,17 +32,17 @@ public record RdbHeader(
   }
 
   /**
-   * A point of a replication stream.
+   * A position in a replication stream.
    *
    * @param id the replication ID, 40 hex digits
    * @param offset the replication offset
-   * @param selectedDatabase the database the stream has selected there, -1 when none yet
+   * @param selectedDatabase the database selected at that offset, or -1 if none yet
    * @param hasLocalWrites whether a writable replica's clients have changed the dataset too
    */
   public record ReplicationPoint(
       String id, long offset, int selectedDatabase, boolean hasLocalWrites) {
 
-    /** The aux field of {@link #hasLocalWrites}. */
+    /** The name of the aux field that stores {@link #hasLocalWrites}. */
     public static final String LOCAL_WRITES = "millrace-local-writes";
 
     /** Creates a position for a dataset without local writes. */

@@ -47,9 +47,9 @@ final class RdbHints {
   }
 
   /**
-   * Expands the LZF string that is encoded at {@code offset}.
+   * Decompresses and stores the LZF string found at {@code offset} in the RDB.
    *
-   * @return the address of its bytes; 0 if it does not fit or is corrupt
+   * @return the address of the decompressed bytes; 0 if the string does not fit or is corrupt
    */
   long expand(long offset, long source, long bytes, long plainBytes) {
     long plain = stringsEnd + RECORD_BYTES;
@@ -64,7 +64,10 @@ final class RdbHints {
     return plain;
   }
 
-  /** The address of the expanded string that is encoded at {@code offset}; 0 if it is not here. */
+  /**
+   * Returns the address of the decompressed copy of the string at this RDB offset, or 0 if there is
+   * none.
+   */
   long takeExpanded(long offset) {
     while (nextString < stringsEnd && Memory.getLong(nextString) <= offset) {
       long string = nextString;
@@ -84,7 +87,10 @@ final class RdbHints {
     }
   }
 
-  /** Announces the next batch of keys for prefetching once the reader has reached its first key. */
+  /**
+   * Passes the next batch of key hashes to the visitor for prefetching. Does nothing until the
+   * reader has reached the first key of that batch.
+   */
   void announceKeys(long offset, int database, RdbVisitor visitor) {
     if (nextKey == keysEnd || Memory.getLong(nextKey) >>> 1 > offset) {
       return;

@@ -11,10 +11,11 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes RDB numbers, lengths and strings from a channel, through a fixed buffer, or from memory.
+ * Decodes RDB numbers, lengths and strings, either from a buffered channel or from memory.
  *
- * <p>Declared lengths are not trusted for allocation: memory grows only as bytes arrive (for an LZF
- * string, to at most {@value LzfDecoder#EXPANSION_MAX} times its compressed size).
+ * <p>Lengths declared in the input are not trusted for allocation: memory grows only as bytes
+ * arrive. An LZF string may take at most {@value LzfDecoder#EXPANSION_MAX} times its compressed
+ * size.
  *
  * <p>Owned by: one thread.
  */
@@ -121,7 +122,10 @@ final class RdbInput implements AutoCloseable {
     return Memory.getByte(base + position++) & 0xff;
   }
 
-  /** Consumes these bytes if they come next; it reads no further than the first that differs. */
+  /**
+   * Consumes the expected bytes if they come next in the input. Reads no further than the first
+   * mismatch.
+   */
   boolean skipIfNext(byte[] expected, String what) throws IOException {
     for (int i = 0; i < expected.length; i++) {
       need(i + 1L, what);
@@ -193,8 +197,9 @@ final class RdbInput implements AutoCloseable {
   }
 
   /**
-   * Reads a string. Returns true if it is integer-encoded; see {@link #integer}. Otherwise it is at
-   * {@link #stringAddress}, in {@code holder} or the input buffer, until the next read.
+   * Reads a string, and returns whether it is integer-encoded. If so, {@link #integer} returns the
+   * value. Otherwise {@link #stringAddress} points into {@code holder} or the input buffer, and is
+   * valid until the next read.
    */
   boolean readString(GrowingBuffer holder, String what) throws IOException {
     long at = offset();
@@ -220,7 +225,8 @@ final class RdbInput implements AutoCloseable {
   }
 
   /**
-   * Reads a string of any encoding into {@code holder} as text, where it survives further reads.
+   * Reads a string of any encoding into {@code holder} as text. The text stays valid across further
+   * reads.
    */
   void readText(GrowingBuffer holder, String what) throws IOException {
     if (readString(holder, what)) {
@@ -382,7 +388,10 @@ final class RdbInput implements AutoCloseable {
     }
   }
 
-  /** Switches to the next chunk, copying the unread rest of the current one in front of it. */
+  /**
+   * Switches to the next chunk. The unread bytes of the current chunk are copied in front of the
+   * new data.
+   */
   private void nextChunk(RdbReadAhead from, String what) throws IOException {
     RdbChunk next = from.next();
     if (next == null) {

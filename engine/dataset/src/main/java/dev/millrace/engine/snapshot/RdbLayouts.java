@@ -14,7 +14,10 @@ import java.nio.charset.StandardCharsets;
  * </pre>
  */
 final class RdbLayouts {
-  /** The deepest nesting of counts: a stream's groups, their consumers, and their entries. */
+  /**
+   * The maximum nesting depth of repeated fields. Streams reach it with groups, consumers and
+   * pending entries.
+   */
   static final int DEPTH_MAX = 3;
 
   /** Marks an unknown layout or the end of the RDB. */
@@ -28,7 +31,10 @@ final class RdbLayouts {
 
   private RdbLayouts() {}
 
-  /** The layouts by first byte, in an RDB of Valkey or of Redis. Each ends with a zero. */
+  /**
+   * Returns the layout table for Valkey or Redis, indexed by opcode or type byte. Each layout is
+   * zero-terminated.
+   */
   static byte[][] of(boolean valkey) {
     return valkey ? OF_VALKEY : OF_REDIS;
   }

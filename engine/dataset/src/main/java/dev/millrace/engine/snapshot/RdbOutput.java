@@ -8,8 +8,9 @@ import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of the RDB encoder: either a fixed buffer in front of a channel, or a growing buffer
- * for a DUMP payload, which must be complete before its length can be sent.
+ * The output buffer of the RDB encoder. When writing to a channel, the buffer has a fixed size. For
+ * a DUMP payload the buffer grows, because the payload must be complete before its length can be
+ * sent.
  *
  * <p>The checksum is updated on flush, so that it processes large blocks that are still in the CPU
  * cache.

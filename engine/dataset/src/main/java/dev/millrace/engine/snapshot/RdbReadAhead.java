@@ -12,14 +12,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an {@link RdbChunkSource} on its own thread, a few chunks ahead of the thread that inserts
- * the keys. A failure of the source is thrown on the inserting thread, after the bytes before it.
+ * the keys. If reading fails, the inserting thread first receives all chunks read so far, and then
+ * the exception.
  *
- * <p>Owned by: the thread that inserts.
+ * <p>Owned by: the inserting thread.
  */
 public final class RdbReadAhead implements AutoCloseable {
   private static final int CHUNKS = 6;
 
-  /** Called on the inserting thread for each chunk, and while that thread waits for one. */
+  /**
+   * A progress callback, run on the thread that inserts the keys. It is called for each chunk, and
+   * also while that thread waits for a chunk.
+   */
   @FunctionalInterface
   public interface Progress {
     /** Reports the total bytes consumed from the source. An exception aborts the load. */
@@ -61,7 +65,7 @@ public final class RdbReadAhead implements AutoCloseable {
     }
   }
 
-  /** Returns the next chunk, which the caller must give back, or null at end of input. */
+  /** Returns the next chunk, or null at end of input. Release the chunk with {@link #giveBack}. */
   @Nullable RdbChunk next() throws IOException {
     RdbChunk chunk = ahead.take(() -> progress.taken(sourceBytes()));
     if (chunk != null) {
@@ -89,7 +93,10 @@ public final class RdbReadAhead implements AutoCloseable {
     return next() == null;
   }
 
-  /** Waits for the thread. If an interrupt cannot end a read, close the source first. */
+  /**
+   * Stops the read-ahead thread and waits for it to exit. If the source's reads are not
+   * interruptible, close the source first.
+   */
   @Override
   public void close() {
     ahead.close();

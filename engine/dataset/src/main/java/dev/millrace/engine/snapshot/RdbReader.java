@@ -28,8 +28,8 @@ import java.util.StringJoiner;
  */
 public final class RdbReader implements AutoCloseable {
   /**
-   * Valkey's record of an unfinished slot import is reported as an auxiliary field: this prefix and
-   * the import's name, with the first and last slot of each range as the value.
+   * The prefix of the aux field that reports an unfinished Valkey slot import. The import's name
+   * follows the prefix. The field's value lists the first and last slot of each range.
    */
   public static final String SLOT_IMPORT_FIELD = "slot-import:";
 
@@ -157,7 +157,9 @@ public final class RdbReader implements AutoCloseable {
     return in.offset();
   }
 
-  /** Bytes already taken from the source that follow the RDB; valid until {@link #close}. */
+  /**
+   * Returns the bytes that were read past the end of the RDB. They are valid until {@link #close}.
+   */
   public ByteBuffer following() {
     return Memory.view(in.bufferedAddress(), (int) in.buffered());
   }
@@ -209,7 +211,10 @@ public final class RdbReader implements AutoCloseable {
     value.clear();
   }
 
-  /** Reads the slot ranges of an unfinished import; its keys are stored like any others. */
+  /**
+   * Reads the slot ranges of an unfinished Valkey slot import. The imported keys are stored in the
+   * RDB as ordinary keys.
+   */
   private void readSlotImport(RdbVisitor visitor, long at) throws IOException {
     in.readText(value, "a slot import");
     String name = text(in.stringAddress(), in.stringLength());
@@ -227,14 +232,17 @@ public final class RdbReader implements AutoCloseable {
 
   private void readAux(RdbVisitor visitor) throws IOException {
     String name = readAuxField();
-    // Annotations are read with their value, so one seen here belongs to a skipped value.
+    // An annotation field is normally consumed with the value before it. If one appears here, that
+    // value was skipped.
     if (!name.equals(RdbFormat.AUX_ANNOTATION)) {
       visitor.aux(name, text(in.stringAddress(), in.stringLength()));
     }
     value.clear();
   }
 
-  /** Returns the field's name; its value is the input's current string. */
+  /**
+   * Reads an aux field and returns its name. The value is left at {@link RdbInput#stringAddress}.
+   */
   private String readAuxField() throws IOException {
     in.readText(key, "the name of an aux field");
     String name = text(in.stringAddress(), in.stringLength());
@@ -278,7 +286,8 @@ public final class RdbReader implements AutoCloseable {
   }
 
   /**
-   * Tries to read the key for the error message. An unknown opcode or corrupt byte may have none.
+   * Tries to read the key name for the error message. After an unknown opcode or a corrupt byte,
+   * there may be no key.
    */
   private String keyOfUnknownType() throws IOException {
     try {

@@ -33,7 +33,8 @@ final class RdbScanner implements AutoCloseable {
   private byte[] layout = BETWEEN_ENTRIES;
   private int field;
 
-  // Per nesting level: the remaining repetitions, and the first repeated field.
+  // State of repeated field groups, per nesting level: the repetitions left, and the index of the
+  // group's first field.
   private final long[] repetitions = new long[RdbLayouts.DEPTH_MAX];
   private final int[] repeatedFrom = new int[RdbLayouts.DEPTH_MAX];
   private int depth;
@@ -46,7 +47,8 @@ final class RdbScanner implements AutoCloseable {
 
   private long bytesScanned;
 
-  // Addresses in the current chunk, and the delta that converts an address to an RDB offset.
+  // The scan position and end address in the current chunk. Adding toOffset converts an address to
+  // an RDB offset.
   private long at;
   private long end;
   private long toOffset;

@@ -6,8 +6,8 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Reports the type and size of each key of an RDB file, also of types that this server lacks. Needs
- * memory for one value at most.
+ * Reports the type and size of each key in an RDB file, even for types that this server does not
+ * support. Holds at most one value in memory.
  *
  * <p>Owned by: the reader's thread.
  */
@@ -29,7 +29,10 @@ public final class RdbSizes implements RdbVisitor {
   /** Receives the keys. */
   @FunctionalInterface
   public interface Target {
-    /** The size is that of the name and of the value's RDB form without compression. */
+    /**
+     * Receives one key. The size is the length of the key name plus the uncompressed RDB encoding
+     * of the value.
+     */
     void key(RdbEntry entry, Type type, long bytes);
   }
 
@@ -74,7 +77,7 @@ public final class RdbSizes implements RdbVisitor {
     };
   }
 
-  /** The numbers are those of {@link RdbFormat#typeName}. */
+  /** Maps an RDB type code to a key type. {@link RdbFormat#typeName} explains the codes. */
   private static Type of(int rdbType) throws ValueFormatException {
     return switch (rdbType) {
       case 1, 10, 14, 18 -> Type.LIST;

@@ -20,7 +20,10 @@ import java.util.Map;
 final class RdbValueSource implements ValueSource {
   private static final String WHAT = "a value";
 
-  /** In a snapshot: the opcode of an aux field, the length of its name and the name. */
+  /**
+   * The bytes that introduce a value annotation in an RDB file: the aux opcode, the name length and
+   * the name.
+   */
   private static final byte[] ANNOTATION_HEAD =
       ByteBuffer.allocate(2 + RdbFormat.AUX_ANNOTATION.length())
           .put((byte) RdbFormat.OPCODE_AUX)
@@ -28,7 +31,9 @@ final class RdbValueSource implements ValueSource {
           .put(RdbFormat.AUX_ANNOTATION.getBytes(StandardCharsets.US_ASCII))
           .array();
 
-  /** Limit for hash templates, which are on the Java heap and expected to be few. */
+  /**
+   * The maximum total size of hash templates. They are kept on the Java heap, and few are expected.
+   */
   private static final long TEMPLATE_BYTES_MAX = 64 << 20;
 
   private static final int TEMPLATE_FIELD_BYTES = 32;
@@ -95,7 +100,7 @@ final class RdbValueSource implements ValueSource {
 
   @Override
   public boolean annotation() throws IOException {
-    // As in Redis, any other bytes after the value of a payload are ignored.
+    // As in Redis, unrecognized bytes after the value in a DUMP payload are ignored.
     boolean follows =
         untrusted
             ? in.buffered() >= Long.BYTES && eightBytes() == PayloadSink.ANNOTATION_MARK

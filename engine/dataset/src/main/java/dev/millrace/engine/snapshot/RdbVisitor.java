@@ -7,26 +7,28 @@ import java.io.IOException;
  * Receives the content of an RDB file in file order, on the reader's thread. An exception aborts
  * the read. Addresses are valid only during the call.
  *
- * <p>Expired keys are reported too, and the visitor decides whether to keep them. A replica does,
- * and waits for its master's DEL.
+ * <p>Expired keys are reported too, and the visitor decides whether to keep them. A replica keeps
+ * them until its master sends a DEL.
  */
 public interface RdbVisitor {
   /** Receives an aux field, for example {@code repl-offset}. */
   default void aux(String name, String value) {}
 
-  /** A sizing hint: the database's number of keys, and of keys with an expiry. */
+  /**
+   * Receives a sizing hint: the database's total key count and its count of keys with an expiry.
+   */
   default void sizes(int database, long keys, long expiring) {}
 
   /**
-   * A prefetch hint for an upcoming key, probably in this database. Called in batches, and only by
-   * a reader with an {@link RdbReadAhead}.
+   * Receives the hash of an upcoming key, for prefetching. The database number is only a guess.
+   * Called in batches, and only by a reader with an {@link RdbReadAhead}.
    */
   default void expect(int database, long hash, boolean expires) {}
 
   /** Reports that a module's aux data was skipped. */
   default void moduleData(String name) {}
 
-  /** The source of a function library. */
+  /** Receives the source code of a function library. */
   default void functionLibrary(long address, long bytes) {}
 
   /**
@@ -49,9 +51,9 @@ public interface RdbVisitor {
    */
   void value(RdbEntry entry, int rdbType, ValueSource from) throws IOException;
 
-  /** A key with a string value. */
+  /** Receives a key with a string value. */
   void string(RdbEntry entry, long valueAddress, long valueLength);
 
-  /** A key with an integer-encoded string value. */
+  /** Receives a key with an integer-encoded string value. */
   void integer(RdbEntry entry, long value);
 }

@@ -7,10 +7,10 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Adds an aux field to an RDB while it is read. The checksum is corrected, not computed again, so a
- * corrupt RDB stays corrupt.
+ * A channel that inserts an aux field into the RDB passing through it. The stored checksum is
+ * adjusted rather than recomputed, so a corrupt RDB still fails its checksum.
  *
- * <p>Owned by: the thread that reads it.
+ * <p>Owned by: the reading thread.
  */
 public final class RdbWithAux implements ReadableByteChannel {
 
@@ -20,10 +20,10 @@ public final class RdbWithAux implements ReadableByteChannel {
     END
   }
 
-  /** The magic word and the version. */
+  /** Length of the RDB header: the magic string and the version. */
   private static final int HEAD_BYTES = 9;
 
-  /** The end mark and the checksum. */
+  /** Length of the RDB trailer: the EOF opcode and the checksum. */
   private static final int TAIL_BYTES = 1 + Long.BYTES;
 
   private static final byte[] ZEROS = new byte[64 << 10];
@@ -34,11 +34,15 @@ public final class RdbWithAux implements ReadableByteChannel {
       ByteBuffer.allocate(ZEROS.length).order(ByteOrder.LITTLE_ENDIAN).limit(0);
   private Stage stage = Stage.MAGIC;
 
-  // The XOR of the old and the new checksum. A CRC is linear, so equal bytes change it as zeros do.
+  // The XOR of the running checksums with and without the inserted field. A CRC is linear, so this
+  // value is updated with one zero byte for each byte that passes through unchanged.
   private long difference;
   private int headLeft;
 
-  /** The name and the value are ASCII, and shorter than 64 bytes. The RDB ends with its channel. */
+  /**
+   * The field's name and value must each be ASCII and shorter than 64 bytes. The source channel
+   * must contain nothing after the RDB.
+   */
   public RdbWithAux(ReadableByteChannel from, String name, String value) {
     this.from = from;
     this.field =
@@ -78,7 +82,9 @@ public final class RdbWithAux implements ReadableByteChannel {
     buffer.flip();
   }
 
-  /** Zeros stand for no checksum, and a truncated RDB has none. */
+  /**
+   * Adjusts the stored checksum, unless it is zero (checksums disabled) or the RDB is truncated.
+   */
   private void correctChecksum(int at) {
     if (at > headLeft
         && buffer.get(at - 1) == (byte) RdbFormat.OPCODE_EOF

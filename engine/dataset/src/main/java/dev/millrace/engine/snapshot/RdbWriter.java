@@ -69,14 +69,14 @@ public final class RdbWriter implements AutoCloseable {
     }
   }
 
-  /** An aux field; readers ignore names they do not know. */
+  /** Writes an aux field. Readers ignore field names that they do not know. */
   public void aux(String name, String value) throws IOException {
     out.putByte(RdbFormat.OPCODE_AUX);
     strings.put(name.getBytes(StandardCharsets.UTF_8));
     strings.put(value.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The source of a function library. */
+  /** Writes the source code of a function library. */
   public void functionLibrary(byte[] source) throws IOException {
     out.putByte(RdbFormat.OPCODE_FUNCTION);
     try (Region copy = new Region(Math.max(1, source.length))) {
@@ -92,7 +92,8 @@ public final class RdbWriter implements AutoCloseable {
   }
 
   /**
-   * A hint for the reader: how many keys the selected database has, and how many with an expiry.
+   * Writes a sizing hint: the selected database's total key count and its count of keys with an
+   * expiry.
    */
   public void sizes(long keys, long expiring) throws IOException {
     out.putByte(RdbFormat.OPCODE_RESIZE_DATABASE);
@@ -100,7 +101,7 @@ public final class RdbWriter implements AutoCloseable {
     out.putLength(expiring);
   }
 
-  /** The next key expires at this time, in milliseconds since 1970. */
+  /** Writes the expiry time of the next key, in Unix milliseconds. */
   public void expiry(long atMillis) throws IOException {
     out.putByte(RdbFormat.OPCODE_EXPIRY_MILLIS);
     out.putLong(atMillis);
@@ -112,13 +113,13 @@ public final class RdbWriter implements AutoCloseable {
     out.putLength(seconds);
   }
 
-  /** The next key has this LFU counter, 0 to 255. */
+  /** Writes the LFU counter of the next key, 0 to 255. */
   public void frequency(int counter) throws IOException {
     out.putByte(RdbFormat.OPCODE_FREQUENCY);
     out.putByte(counter);
   }
 
-  /** A key with a string value. */
+  /** Writes a key with a string value. */
   public void string(long keyAddress, int keyLength, long valueAddress, long valueLength)
       throws IOException {
     stringKey(keyAddress, keyLength);
@@ -131,7 +132,9 @@ public final class RdbWriter implements AutoCloseable {
     strings.integer(value);
   }
 
-  /** Writes the value type and starts the key, whose bytes follow in pieces. */
+  /**
+   * Writes the value type and starts the key. Pass the key's bytes to {@link #piece} afterwards.
+   */
   void beginKey(int type, int keyLength) throws IOException {
     out.putByte(type);
     strings.begin(keyLength);

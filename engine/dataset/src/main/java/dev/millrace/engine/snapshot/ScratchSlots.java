@@ -34,7 +34,7 @@ final class ScratchSlots implements AutoCloseable {
   private int slots;
   private @Nullable FileChannel file;
 
-  /** The file is created on this directory's volume when it is first needed. */
+  /** The scratch file is created lazily, on the volume of the given directory. */
   ScratchSlots(Path directory) {
     this.directory = directory;
   }
@@ -51,7 +51,7 @@ final class ScratchSlots implements AutoCloseable {
     return (int) extent & ((1 << LENGTH_BITS) - 1);
   }
 
-  /** Reserves a slot, and returns its position. */
+  /** Reserves one chunk-sized slot of the scratch file, and returns its file position. */
   long reserve() {
     int slot = free.isEmpty() ? slots++ : free.pop();
     if (slot == unread.length) {
@@ -60,7 +60,7 @@ final class ScratchSlots implements AutoCloseable {
     return (long) slot * SnapshotChannel.CHUNK_BYTES;
   }
 
-  /** Fills the slot that was reserved. */
+  /** Writes a chunk at a file position returned by {@link #reserve}. */
   void write(long position, SnapshotChunk chunk) throws IOException {
     unread[slot(position)] = chunk.fill();
     write(position, chunk.view());
@@ -77,7 +77,10 @@ final class ScratchSlots implements AutoCloseable {
     }
   }
 
-  /** Reads an extent, once; returns the address of its bytes, valid until the next call. */
+  /**
+   * Reads a range of the scratch file; each range may be read only once. Returns the address of the
+   * bytes, valid until the next call.
+   */
   long take(long extent) throws IOException {
     long position = position(extent);
     view.clear().limit(bytes(extent));

@@ -64,7 +64,7 @@ final class SkippedValue {
           in.skipString(WHAT);
           in.skipString(WHAT);
         });
-    // The length, three IDs, and the number of entries ever added.
+    // Skip the stream's length, three IDs of two numbers each, and the count of entries ever added.
     numbers(in, 8);
     each(in, () -> group(in));
   }

@@ -9,20 +9,21 @@ import org.jctools.queues.varhandle.SpscVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries snapshot entries from the executor to the snapshot thread in 256 KiB chunks, which that
- * thread encodes, writes and recycles.
+ * Carries snapshot entries from the executor to the snapshot thread in 256 KiB chunks. The snapshot
+ * thread encodes, writes and recycles the chunks.
  *
- * <p>An entry that a command is about to change is always accepted. Memory is bounded (L7) by
- * backpressure: first on the walk ({@link #hasRoom}), then on background deletion ({@link
- * #isCrowded}), then on writers ({@link #isCongested}). One command or transaction can exceed the
- * last bound by the small values that it changes, each of which is copied only once. No call blocks
- * (L6), and nothing is allocated once the pool has warmed up.
+ * <p>The old version of an entry that a command is about to change is always accepted. Backpressure
+ * bounds memory (law L7). As the queue grows, the keyspace scan pauses first ({@link #hasRoom}),
+ * then background deletion ({@link #isCrowded}), and finally write commands ({@link #isCongested}).
+ * A running command or transaction can overshoot the last limit, by one copy of each small value
+ * that it changes. No call blocks (law L6), and nothing is allocated once the chunk pool has warmed
+ * up.
  *
- * <p>{@link #put} returns false once the snapshot has failed; the caller must then cancel the walk
+ * <p>{@link #put} returns false once the snapshot has failed; the caller must then cancel the scan
  * and call {@link #abort}. Every snapshot must end with {@link #finish} or {@link #abort}, after
  * which nothing may be added.
  *
- * <p>Owned by: executor thread; the consumer methods by the snapshot thread.
+ * <p>Owned by: executor thread; the consumer methods run on the snapshot thread.
  */
 public final class SnapshotChannel {
   /** Size of a chunk. */
@@ -30,7 +31,8 @@ public final class SnapshotChannel {
 
   private static final long NAP_NANOS = 1_000_000_000L;
 
-  // Multiples of the soft limit. Each is above the level that earlier-throttled producers reach.
+  // Queue size thresholds, as multiples of softBytes. They are spaced so that work paused at a
+  // lower threshold does not trigger a higher one.
   private static final int BEHIND_FACTOR = 2;
   private static final int CROWDED_FACTOR = 3;
   private static final int PRESSED_FACTOR = 4;
@@ -53,7 +55,7 @@ public final class SnapshotChannel {
   private @Nullable SnapshotChunk main;
   private @Nullable SnapshotChunk slices;
 
-  /** The value whose fragment is being filled. */
+  /** The ID of the large value that the current {@link Fragment} belongs to. */
   private int slicedValue;
 
   private long handedOverBytes;
@@ -82,7 +84,7 @@ public final class SnapshotChannel {
     this.empty = new SpscVarHandleArrayQueue<>(chunks);
   }
 
-  /** Whether the snapshot walk may advance. */
+  /** Whether the queue has room for the snapshot's keyspace scan to continue. */
   public boolean hasRoom() {
     return inFlightBytes() < softBytes;
   }
@@ -180,7 +182,7 @@ public final class SnapshotChannel {
     }
   }
 
-  /** Assigns the following parts in the SLICES lane to the given value. */
+  /** Makes the data that is added next to the SLICES lane belong to the value with this ID. */
   void continueValue(int value) {
     if (value != slicedValue) {
       beginFragment(value, Fragment.CONTINUED, 0, 0, 0);
@@ -188,8 +190,9 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Flushes both lanes after a value's last fragment. The main lane goes first, because the value
-   * can only be encoded at an entry boundary, where that lane now ends.
+   * Sends both partly filled chunks to the snapshot thread after the last fragment of a large
+   * value. The value can be encoded only between two entries. The MAIN chunk is therefore sent
+   * first, because it ends with a complete entry.
    */
   void completeValue() {
     handOver(SnapshotLane.MAIN);
@@ -223,7 +226,7 @@ public final class SnapshotChannel {
     }
   }
 
-  /** Adds a part to the lane's current value. */
+  /** Appends one part, such as a length or a number, to the value being written in this lane. */
   void part(SnapshotLane lane, int tag, long value) {
     SnapshotChunk chunk = withRoom(lane, SnapshotChunk.PART_BYTES);
     if (chunk != null) {
@@ -231,7 +234,7 @@ public final class SnapshotChannel {
     }
   }
 
-  /** Adds bytes to the lane's current key or string. */
+  /** Appends bytes to the key or string being written in this lane. */
   void bytes(SnapshotLane lane, long address, long bytes) {
     for (long copied = 0; copied < bytes; ) {
       SnapshotChunk chunk = withRoom(lane, 1);
@@ -282,7 +285,9 @@ public final class SnapshotChannel {
     return chunk;
   }
 
-  /** Hands over the lane's chunk and begins another; null when the snapshot has failed. */
+  /**
+   * Queues the lane's current chunk and returns an empty one, or null if the snapshot has failed.
+   */
   private @Nullable SnapshotChunk fresh(SnapshotLane lane) {
     assert ending == Ending.OPEN : "put after the end";
     handOver(lane);
@@ -329,7 +334,8 @@ public final class SnapshotChannel {
   }
 
   private void wake() {
-    // Pairs with the fence in take(): either the sleeper is seen here, or it sees what was offered.
+    // Pairs with the fence in sleep(). Either this thread sees that the snapshot thread is asleep,
+    // or the snapshot thread sees the new chunk.
     VarHandle.fullFence();
     Thread asleep = sleeper;
     if (asleep != null) {
@@ -353,7 +359,7 @@ public final class SnapshotChannel {
       if (ending == Ending.ABORTED) {
         return null;
       }
-      // Read before the queue: after FINISHED nothing more is offered.
+      // Read this state before polling the queue, because no chunk is added after FINISHED.
       boolean last = ending == Ending.FINISHED;
       SnapshotChunk chunk = full.poll();
       if (chunk != null || last) {
@@ -367,14 +373,16 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Whether the queue is longer than the walk alone can make it, meaning that commands modify
-   * entries faster than their old versions are written.
+   * Whether commands modify entries faster than their old versions can be written. The sign of this
+   * is a longer queue than the keyspace scan alone could produce.
    */
   boolean isBehind() {
     return (long) full.size() * CHUNK_BYTES > BEHIND_FACTOR * softBytes;
   }
 
-  /** Whether the queue is so long that writers will soon be paused unless chunks are spilled. */
+  /**
+   * Whether the queue is so long that chunks should be spilled to disk, to avoid pausing writers.
+   */
   boolean isPressed() {
     return (long) full.size() * CHUNK_BYTES > PRESSED_FACTOR * softBytes;
   }

@@ -8,9 +8,12 @@ import java.nio.ByteBuffer;
  * A buffer of unencoded entries, passed from the executor to the snapshot thread.
  *
  * <p>Each entry is a header, the key and the value. A header never spans chunks; keys and values
- * may. A non-string value is a sequence of parts with an end marker, and its RDB type replaces the
- * value length in the header. A part is a 1-byte tag and an 8-byte number, which never span chunks;
- * for strings and raw data, that many bytes follow.
+ * may.
+ *
+ * <p>For a non-string value, the header holds the RDB type instead of the value length. Such a
+ * value is a sequence of parts with an end marker. A part starts with a 1-byte tag and an 8-byte
+ * number, which never span chunks. For strings and raw data, the number is the count of bytes that
+ * follow.
  *
  * <pre>
  *   0       4       8          16                  24            32      36     37    40
@@ -21,7 +24,8 @@ import java.nio.ByteBuffer;
  *                     -1: none                       -1: none     -1: none
  * </pre>
  *
- * <p>Owned by: the executor while filling it, then the snapshot thread; the queue publishes it.
+ * <p>Owned by: the executor while filling the chunk, then the snapshot thread; the queue guarantees
+ * memory visibility.
  */
 final class SnapshotChunk {
   static final int HEAD_BYTES = 40;
@@ -29,7 +33,7 @@ final class SnapshotChunk {
   static final int KIND_INTEGER = 1;
   static final int KIND_PARTS = 2;
 
-  /** The size of a part's tag and number. */
+  /** The size of the 1-byte tag and 8-byte number that start each part of a value. */
   static final int PART_BYTES = 9;
 
   static final int PART_END = 0;
@@ -50,7 +54,7 @@ final class SnapshotChunk {
   private int fill;
   private SnapshotLane lane = SnapshotLane.MAIN;
 
-  /** The fragment that is being filled, or 0. */
+  /** The address of the {@link Fragment} being filled, or 0. */
   private long fragment;
 
   /** The address of the content, which is {@link #fill} bytes long. */

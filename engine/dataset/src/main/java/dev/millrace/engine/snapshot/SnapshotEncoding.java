@@ -38,12 +38,14 @@ final class SnapshotEncoding {
     this.introduced = new boolean[sizes.size()];
   }
 
-  /** Number of keys begun. */
+  /** The number of keys encoded so far, including one that is in progress. */
   long keys() {
     return keys;
   }
 
-  /** Encodes one chunk, in which headers and part tags are complete but strings may be partial. */
+  /**
+   * Encodes one chunk. Strings may continue in the next chunk, but entry headers and tags never do.
+   */
   void encode(long address, int bytes) throws IOException {
     long position = address;
     long end = position + bytes;

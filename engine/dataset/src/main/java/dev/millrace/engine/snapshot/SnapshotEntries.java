@@ -11,11 +11,11 @@ import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
 /**
- * Writes the entries emitted by a walk to a snapshot's channel.
+ * Writes the entries from a snapshot's keyspace scan to its {@link SnapshotChannel}.
  *
- * <p>As in Redis, idle times are saved only under an LRU policy and counters only under an LFU
- * policy, using the policy at the snapshot point. The caller that drives the walk must check the
- * channel for failure.
+ * <p>As in Redis, idle times are saved only under an LRU policy, and access counters only under an
+ * LFU policy. The policy in effect at the start of the snapshot applies. The caller that drives the
+ * scan must check the channel for failure.
  *
  * <p>Owned by: executor thread.
  */
@@ -105,13 +105,16 @@ public final class SnapshotEntries implements EntryWriter {
     return into.stringInSlices(blockWalks, Entry.valueAddress(entry), Entry.valueLength(entry));
   }
 
-  /** The walk also pauses for large values, so that few of them are incomplete at a time. */
+  /**
+   * Also pauses the keyspace scan while a large value is being saved, so that few values are partly
+   * saved at any time.
+   */
   @Override
   public boolean hasRoom() {
     return channel.hasRoom() && sliced.isEmpty();
   }
 
-  /** Whether values are being written in slices. */
+  /** Whether any large value is still being saved incrementally. */
   public boolean isWritingValues() {
     return !sliced.isEmpty();
   }

@@ -19,17 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The writer of a forkless snapshot: a dedicated thread that takes raw entries from a {@link
- * SnapshotChannel}, encodes them as RDB, and writes one file.
+ * Writes one snapshot file, without forking. A dedicated thread takes raw entries from a {@link
+ * SnapshotChannel} and encodes them as RDB.
  *
  * <p>The file is fsynced every 4 MiB, because a large writeback would stall the AOF's fsync. At the
  * end:
  *
  * <ol>
- *   <li>the checksum is written and the file is fsynced and closed; an earlier crash leaves a
- *       truncated file, which readers reject;
- *   <li>the outcome is reported on the snapshot thread. The listener renames the file; until then
- *       nothing refers to it.
+ *   <li>The checksum is written and the file is fsynced and closed. An earlier crash leaves a
+ *       truncated file, which readers reject.
+ *   <li>The outcome is reported to the listener on the snapshot thread. Nothing refers to the file
+ *       until the listener renames it.
  * </ol>
  *
  * <p>After a failure or an abort, the file is deleted before the outcome is reported.
@@ -47,8 +47,8 @@ public final class SnapshotFile {
    *
    * @param compress the setting {@code rdbcompression}
    * @param checksum the setting {@code rdbchecksum}
-   * @param softBytes memory in flight at which the walk pauses
-   * @param congestedBytes memory in flight at which writers wait
+   * @param softBytes the queue size at which the keyspace scan pauses
+   * @param congestedBytes the queue size at which writers wait
    * @param bytesPerSecond the setting {@code snapshot-max-rate}, read at each step; 0 means
    *     unlimited
    * @param rest the artificial delay per key
@@ -78,7 +78,10 @@ public final class SnapshotFile {
           Environment.SYSTEM);
     }
 
-    /** Compressed, with checksum; the walk pauses at 4 MiB, writers wait at 32 MiB. */
+    /**
+     * The defaults, with compression and checksum. The keyspace scan pauses at 4 MiB of queued
+     * data, and writers wait at 32 MiB.
+     */
     public static final Options DEFAULT = new Options(true, true, 4L << 20, 32L << 20);
   }
 
@@ -208,7 +211,7 @@ public final class SnapshotFile {
       throws IOException, InterruptedException {
     try (SpilledChunks spilled = new SpilledChunks(options.directory(), encoding)) {
       while (!channel.wasAborted() && step(encoding, spilled)) {
-        // Chunks stay queued while this thread sleeps, so the walk is throttled too.
+        // Chunks stay queued while this thread sleeps, so the keyspace scan is throttled too.
         options.rest.after(environment, encoding.keys() - progress.keys, channel::wasAborted);
         progress.bytes = writer.bytes();
         progress.keys = encoding.keys();
@@ -221,9 +224,9 @@ public final class SnapshotFile {
   }
 
   /**
-   * Encodes or spills about one chunk. Spilled data is encoded first, which pauses the walk. If
-   * writers are about to be paused, new chunks are spilled instead, which is much faster than
-   * compressing and fsyncing.
+   * Encodes about one chunk, or spills it to the scratch file. Normally, spilled data is encoded
+   * before new chunks, so the keyspace scan has to wait. If the queue is about to pause writers,
+   * new chunks are spilled instead, because spilling is much faster than compressing and fsyncing.
    *
    * @return false when nothing is left
    */
@@ -258,15 +261,15 @@ public final class SnapshotFile {
     }
   }
 
-  /** Counters for the outcome, which remain available after a failure. */
+  /** Counts the bytes and keys written, so that they can be reported even after a failure. */
   private static final class Progress {
     long bytes;
     long keys;
   }
 
   /**
-   * A rate-limited output. Waiting here also throttles the walk. The limit is suspended when
-   * copy-on-write entries from commands start to fill the channel.
+   * A rate-limited output. Waiting here also throttles the keyspace scan. The limit is suspended
+   * when write commands start to fill the snapshot queue with old versions of entries.
    */
   private final class Limited implements WritableByteChannel {
     private final WritableByteChannel to;

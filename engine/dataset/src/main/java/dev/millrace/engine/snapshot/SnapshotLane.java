@@ -2,8 +2,8 @@ package dev.millrace.engine.snapshot;
 
 /** The two sequences of chunks that make up a snapshot. */
 enum SnapshotLane {
-  /** Entries that are copied at once, in the order in which they are encoded. */
+  /** Entries that are copied in one step. They are encoded in arrival order. */
   MAIN,
-  /** {@link Fragment}s of the values that are saved in slices. */
+  /** {@link Fragment}s of large values, which are saved incrementally. */
   SLICES
 }

@@ -23,7 +23,10 @@ public record SnapshotOutcome(
 
   /** How a snapshot ended. */
   public enum Result {
-    /** The file is complete and fsynced. Its directory entry becomes durable with the rename. */
+    /**
+     * The file is complete and fsynced. Its directory entry is not durable until the caller renames
+     * it.
+     */
     DONE,
     /** Writing failed, or memory ran out; the file is deleted. */
     FAILED,

@@ -10,18 +10,22 @@ import java.util.Map;
 import java.util.PriorityQueue;
 
 /**
- * Snapshot data spilled to a scratch file until it can be encoded. RDB stores each value
- * contiguously, but the fragments of incrementally saved values arrive interleaved and out of
- * order, so such a value waits here until it is complete. Main-lane chunks are spilled while
- * writers fill the channel faster than it is encoded.
+ * Holds snapshot data in a scratch file until it can be encoded.
  *
- * <p>The heap holds one small record per fragment with its own sort key: at most one per page or
- * node of a value. Continuation fragments are linked within the file.
+ * <p>RDB stores each value contiguously, but the fragments of large values arrive interleaved and
+ * out of order. A large value therefore waits here until it is complete. Ordinary ({@link
+ * SnapshotLane#MAIN}) chunks are spilled too while writers produce them faster than they can be
+ * encoded.
+ *
+ * <p>Only fragments that have a sort key need a small record on the heap. There is at most one such
+ * fragment per page or node of a value. Continuation fragments are linked within the file.
  *
  * <p>Owned by: snapshot thread.
  */
 final class SpilledChunks implements AutoCloseable {
-  /** A linked list of fragments, with its sort key within the value. */
+  /**
+   * A linked list of fragments, and the sort key that gives the list's position within the value.
+   */
   private record Chain(int gap, long high, long low, long first) {
     static final Comparator<Chain> ORDER =
         (a, b) -> {
@@ -91,12 +95,15 @@ final class SpilledChunks implements AutoCloseable {
     }
   }
 
-  /** Whether spilled data is ready. It must be encoded before any later main-lane chunk. */
+  /**
+   * Whether spilled data is ready to encode. That data must be encoded before any newer {@link
+   * SnapshotLane#MAIN} chunk.
+   */
   boolean hasReady() {
     return !ready.isEmpty();
   }
 
-  /** Encodes about one chunk's worth of what is ready. */
+  /** Encodes about one chunk of the spilled data that is ready. */
   void encodeSome() throws IOException {
     if (!ready.element().encodeSome()) {
       ready.remove();
@@ -124,7 +131,7 @@ final class SpilledChunks implements AutoCloseable {
     /** The file position of the most recently added fragment. */
     long lastPosition;
 
-    /** The fragment that continues the one encoded last, or 0. */
+    /** The scratch file location of the next fragment in the current chain, or 0. */
     private long next;
 
     @Override

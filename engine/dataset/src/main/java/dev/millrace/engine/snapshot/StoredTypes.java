@@ -29,7 +29,7 @@ public final class StoredTypes {
     throw new IllegalStateException("no RDB form of type " + Entry.type(entry));
   }
 
-  /** The type that reads values with this type byte, or null when there is none. */
+  /** Returns the loader for this RDB type byte, or null if there is none. */
   public @Nullable ValueLoader reading(int rdbType) {
     for (int i = 0; i < Keyspace.TYPES; i++) {
       if (keyspace.valueType(i) instanceof ValueLoader type && type.reads(rdbType)) {

@@ -5,13 +5,15 @@ import java.io.IOException;
 
 /**
  * A streaming encoder for RDB strings. The canonical decimal form of a 32-bit integer (at most 11
- * characters) is integer-encoded. A string of more than 20 bytes is compressed if that is enabled
- * and saves space. Anything else is written verbatim.
+ * characters) is integer-encoded. A string of more than 20 bytes is compressed if compression is
+ * enabled and saves space. Anything else is written verbatim.
  *
  * <p>The compressed length precedes the data, so the output is buffered until the string ends. To
- * bound that buffer, strings over {@value #COMPRESSED_MAX_BYTES} bytes are not compressed. For a
- * string longer than one block (64 KiB) the first block decides, because earlier input is not
- * retained; a later incompressible block grows by 1/32.
+ * bound that buffer, strings over {@value #COMPRESSED_MAX_BYTES} bytes are not compressed.
+ *
+ * <p>A string longer than one block (64 KiB) is compressed only if its first block compresses well.
+ * That choice is final, because the input is not retained. If a later block is incompressible, it
+ * grows by 1/32.
  *
  * <p>Owned by: one thread.
  */
@@ -20,7 +22,7 @@ final class StringEncoder implements AutoCloseable {
 
   private static final int NUMBER_MAX_BYTES = 11;
   private static final int COMPRESSED_MIN_BYTES = 21;
-  // The minimum saving that justifies the cost of decompression.
+  // Compression must save at least this many bytes to be worth the cost of decompression.
   private static final int SAVED_MIN_BYTES = 4;
 
   private enum Mode {

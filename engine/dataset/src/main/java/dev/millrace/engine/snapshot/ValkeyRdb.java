@@ -12,9 +12,9 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Converts an RDB that Millrace wrote to the format of Valkey 9, as a stream and in constant
- * memory. The two differ in how they store hashes with expiring fields, and so in the signature;
- * everything else is copied.
+ * Converts an RDB written by Millrace to the format of Valkey 9, streaming and in constant memory.
+ * Only the file signature and the encoding of hashes with expiring fields differ. Everything else
+ * is copied.
  *
  * <pre>
  * Redis 7.4  24 key  earliest time  count { time - earliest + 1, or 0   field  value }*
@@ -36,7 +36,7 @@ public final class ValkeyRdb {
   private static final byte[] SIGNATURE_OF_VALKEY =
       ascii("VALKEY%03d".formatted(RdbFormat.VERSION_VALKEY));
 
-  /** Receives the edits in file order. */
+  /** Receives the byte range replacements that convert the file, in file order. */
   private interface Edits {
     void replace(long from, long to, byte[] bytes) throws IOException;
   }
@@ -83,7 +83,8 @@ public final class ValkeyRdb {
   }
 
   /**
-   * Walks the file; returns false at anything that Millrace does not write or Valkey cannot hold.
+   * Parses the file and reports the edits needed. Returns false if the file contains data that
+   * Millrace never writes or that Valkey does not support.
    */
   private boolean run() throws IOException {
     for (byte expected : SIGNATURE) {
@@ -142,7 +143,9 @@ public final class ValkeyRdb {
     }
   }
 
-  /** Verifies the original, so that a corrupt file does not get a valid new checksum. */
+  /**
+   * Verifies the original checksum, so that conversion does not give a corrupt file a valid one.
+   */
   private void verifyChecksum() throws IOException {
     long computed = in.crc();
     long stored = in.readLong(WHAT);

@@ -8,8 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the first stage of a two-stage pipeline on a background thread. A fixed set of buffers
- * ("holders") circulates between the stages, which bounds how far ahead it can run (L7).
+ * Runs the producer stage of a two-stage pipeline on a background thread. A fixed set of buffers
+ * ("holders") circulates between the stages, which limits how far ahead the producer can run (law
+ * L7).
  *
  * <p>Owned by: the consumer thread; the background thread runs until {@link #close} returns.
  *
@@ -45,7 +46,7 @@ public final class WorkAhead<T> implements AutoCloseable {
   private volatile boolean ended;
   private volatile @Nullable Throwable failure;
 
-  /** Starts the thread immediately. The caller remains responsible for closing the holders. */
+  /** Starts the thread immediately. The caller remains responsible for closing the buffers. */
   public WorkAhead(Environment environment, String name, Collection<T> holders, Work<T> work) {
     this.environment = environment;
     this.free = new ArrayBlockingQueue<>(holders.size(), false, holders);

@@ -5,7 +5,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
 
 /**
- * A growable off-heap copy of bytes whose source may be moved or freed.
+ * A growable off-heap buffer, used to keep a copy of bytes that may be moved or freed.
  *
  * <p>Owned by: executor thread.
  */

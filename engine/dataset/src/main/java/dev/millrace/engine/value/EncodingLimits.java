@@ -38,9 +38,9 @@ public interface EncodingLimits {
   /** Maximum entries per stream node; 0 means unlimited. */
   long streamNodeMaxEntries();
 
-  /** Seconds for which a stream remembers an idempotent ID, unless it has its own limit. */
+  /** The default number of seconds for which a stream remembers the ID of an idempotent XADD. */
   long streamIdmpDuration();
 
-  /** Idempotent IDs that a stream remembers for each producer, unless it has its own limit. */
+  /** The default number of idempotent XADD IDs that a stream remembers per producer. */
   long streamIdmpMaxsize();
 }

@@ -30,13 +30,16 @@ public final class ItemTable {
   /** Length of the inline value. */
   public static final int STATE_BYTES = Dict.STATE_BYTES + Long.BYTES;
 
-  /** Average items per bucket, for converting an effort in items to buckets. */
+  /** Average number of items per bucket, used to convert a work budget from items to buckets. */
   private static final int ITEMS_PER_BUCKET = 4;
 
-  /** Caps presizing, because a declared item count may be wrong. */
+  /** The maximum number of items to presize for, because the declared item count may be wrong. */
   private static final int RESERVED_MAX = 4096;
 
-  /** The table's {@link CompactionCursor} parts: shrinking it, then defragmenting its buckets. */
+  /**
+   * The number of {@link CompactionCursor} phases for a table: first shrinking, then defragmenting
+   * the buckets.
+   */
   public static final int COMPACTED_PARTS = 2;
 
   public final Dict dict;
@@ -52,7 +55,7 @@ public final class ItemTable {
     this.free = memory::free;
   }
 
-  /** The active snapshot walks over stored tables. */
+  /** Returns the registry of snapshot iterations that are in progress on the tables. */
   public DictWalks walks() {
     return walks;
   }
@@ -78,19 +81,21 @@ public final class ItemTable {
     Memory.putLong(state + Dict.STATE_BYTES, itemBytes);
   }
 
-  /** The number of items in an entry's table, which need not be open. */
+  /** Returns the number of items in an entry's table. Does not require {@link #open}. */
   public static long size(long entry) {
     return Memory.getLong(Entry.inlineAddress(entry) + 24);
   }
 
-  /** The memory of the items of an entry's table, which need not be open. */
+  /**
+   * Returns the bytes allocated for the items in an entry's table. Does not require {@link #open}.
+   */
   static long itemBytes(long entry) {
     return Memory.getLong(Entry.inlineAddress(entry) + Dict.STATE_BYTES);
   }
 
   /**
-   * Starts a point-in-time snapshot of an entry's items. Each is emitted once: before it changes,
-   * or when the walk reaches it.
+   * Starts a point-in-time iteration over an entry's items. Each item is emitted once, either when
+   * the iteration reaches it or just before it changes.
    */
   public Walk startWalk(long entry, EntryVisitor emit) {
     return walks.start(Entry.inlineAddress(entry), emit);
@@ -135,7 +140,7 @@ public final class ItemTable {
     return dict.randomEntry(random);
   }
 
-  /** Frees the table and its items. No entry may still refer to it. */
+  /** Frees the table and its items. The table must no longer be attached to an entry. */
   public void discard() {
     dict.forEach(free);
     dict.close();
@@ -157,7 +162,7 @@ public final class ItemTable {
     return true;
   }
 
-  /** One step of the compaction of the open table, which must be stored afterwards. */
+  /** Runs one defragmentation step. Call {@link #open} before and {@link #store} afterwards. */
   public void compact(CompactionCursor cursor, BlockMover mover, Relocation items) {
     if (cursor.part() > 0) {
       cursor.advance(dict.compact(cursor.position(), mover, items));

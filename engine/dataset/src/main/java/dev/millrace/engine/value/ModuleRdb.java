@@ -26,7 +26,7 @@ public final class ModuleRdb {
 
   private ModuleRdb() {}
 
-  /** The ID of a type's name and encoding version. */
+  /** Packs a type name and an encoding version into a 64-bit module type ID. */
   public static long id(String name, int version) {
     long id = 0;
     for (int i = 0; i < name.length(); i++) {
@@ -39,7 +39,9 @@ public final class ModuleRdb {
     return (int) id & (1 << VERSION_BITS) - 1;
   }
 
-  /** The type's name, as TYPE gives it on a server that has the module. */
+  /**
+   * Extracts the type name from a module type ID. This is the name that the TYPE command reports.
+   */
   public static String name(long id) {
     StringBuilder name = new StringBuilder();
     for (int shift = Long.SIZE - LETTER_BITS; shift >= VERSION_BITS; shift -= LETTER_BITS) {
@@ -84,7 +86,7 @@ public final class ModuleRdb {
     to.eightBytes(Double.doubleToRawLongBits(value));
   }
 
-  /** Begins a string field; the caller writes the string, whole or in slices. */
+  /** Begins a string field. The caller then writes the string, in one piece or incrementally. */
   public static void beginString(ValueSink to) {
     to.length(STRING);
   }

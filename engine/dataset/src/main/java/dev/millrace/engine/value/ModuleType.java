@@ -6,9 +6,9 @@ import dev.millrace.engine.memory.SlabAllocator;
 import java.io.IOException;
 
 /**
- * A value type that a plugin supplies. RDB stores it as the value of a Redis module ({@link
- * ModuleRdb}), under the nine characters of its {@link #name}. {@code DEBUG DIGEST} hashes that
- * form, and slot migrations send it by {@code RESTORE}.
+ * A value type that a plugin supplies. RDB stores such a value as a Redis module value ({@link
+ * ModuleRdb}), identified by the nine-character {@link #name}. {@code DEBUG DIGEST} hashes the RDB
+ * encoding, and slot migrations send that encoding with {@code RESTORE}.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
@@ -29,12 +29,15 @@ public interface ModuleType extends StoredType {
   }
 
   /**
-   * Whether {@link #load} reads values of this encoding version. Others may be skipped, so a
-   * replayed command must not recreate a part of one.
+   * Whether {@link #load} supports this encoding version. Values of other versions may be skipped
+   * during loading, so replayed commands must not partially recreate a skipped value.
    */
   boolean readsVersion(int version);
 
-  /** As {@link ValueLoader#load}, from the first field to the end marker. */
+  /**
+   * Like {@link ValueLoader#load}. Reads the module value from its first field through its end
+   * marker.
+   */
   long load(
       int version,
       ValueSource from,
@@ -57,6 +60,6 @@ public interface ModuleType extends StoredType {
     return false;
   }
 
-  /** Frees the type's own resources, but not its values. */
+  /** Frees the resources of this object. Does not free the stored values. */
   default void close() {}
 }

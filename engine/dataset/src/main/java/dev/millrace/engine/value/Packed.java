@@ -8,8 +8,8 @@ import dev.millrace.engine.struct.Listpack;
 
 /**
  * Storage for a small collection's packed bytes (a listpack or intset). Up to {@link #INLINE_MAX}
- * bytes are stored inline. Larger data is in a separate block whose address is the inline value;
- * only then is the entry external.
+ * bytes are stored inside the key's entry. Larger data goes into a separate block. The entry then
+ * stores the block's address and is marked as external.
  *
  * <p>Owned by: executor thread.
  */
@@ -17,7 +17,7 @@ public final class Packed {
   /** The maximum size of packed data stored inline. */
   static final int INLINE_MAX = 16 * 1024;
 
-  /** External data moves back inline when it shrinks to this size. */
+  /** Data in a separate block moves back into the entry when it shrinks to this size. */
   private static final int INLINE_AGAIN = INLINE_MAX / 2;
 
   /** The hard limit on a listpack's size, regardless of settings. */
@@ -128,8 +128,8 @@ public final class Packed {
   }
 
   /**
-   * Frees the packed data after conversion to a table, and resizes the inline value to {@code
-   * stateBytes} for the table's state.
+   * Frees the packed data after conversion to a hash table. Also resizes the entry's inline value
+   * to {@code stateBytes}, to hold the table's state.
    *
    * @return the entry
    */

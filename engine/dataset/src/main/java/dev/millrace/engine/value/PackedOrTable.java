@@ -21,7 +21,7 @@ public abstract class PackedOrTable implements StoredType, ValueLoader {
 
   protected abstract boolean isTable(long entry);
 
-  /** The flyweight for table-encoded values. */
+  /** Returns the reusable view through which hashtable-encoded values are accessed. */
   protected abstract ItemTable table();
 
   @Override

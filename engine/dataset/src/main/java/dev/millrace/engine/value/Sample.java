@@ -48,7 +48,8 @@ public final class Sample {
       to.visit(dict.randomEntry(random));
       return;
     }
-    // Open addressing, at most half full; an item's address is never 0.
+    // Track the drawn items in an open-addressing hash set that is at most half full. Zero marks an
+    // empty slot, because no item has address 0.
     int mask = Integer.highestOneBit(Math.max(2, count * 2 - 1)) * 2 - 1;
     long[] seen = new long[mask + 1];
     for (int drawn = 0; drawn < count; ) {

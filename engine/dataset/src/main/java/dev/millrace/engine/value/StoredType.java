@@ -9,7 +9,10 @@ import dev.millrace.engine.struct.Walk;
  * <p>Owned by: executor thread.
  */
 public interface StoredType extends ValueType {
-  /** The approximate maximum of elements copied in one step, which takes under a millisecond. */
+  /**
+   * Roughly the most elements that a snapshot copies in one step. Copying this many takes under a
+   * millisecond.
+   */
   long SAVED_AT_ONCE = 8192;
 
   /** Writes the type byte and the value in an RDB version 10 encoding. */
@@ -25,9 +28,10 @@ public interface StoredType extends ValueType {
   }
 
   /**
-   * Starts a point-in-time save of the value while commands continue to modify it. Writes the frame
-   * immediately, and each part when the walk reaches it or just before it changes. {@link
-   * #isBeingSaved} is true until {@link Walk#advance} returns false.
+   * Starts a point-in-time save of the value while commands continue to modify it. The value's
+   * outline is written immediately. Each part is written when the returned {@link Walk} reaches it,
+   * or just before the part changes. {@link #isBeingSaved} is true until {@link Walk#advance}
+   * returns false.
    */
   default Walk startSaving(long entry, SliceSink to) {
     throw new UnsupportedOperationException(name() + " is saved at once");

@@ -21,12 +21,17 @@ public final class ValueFormatException extends IOException {
     this.unsupportedType = unsupportedType;
   }
 
-  /** The value may be intact, but this server does not have its type. */
+  /**
+   * Creates the exception for a value whose type this server does not support. The value itself may
+   * be intact.
+   */
   public static ValueFormatException unsupportedType(String message) {
     return new ValueFormatException(message, true, null);
   }
 
-  /** Reports an unsupported or unrepresentable value that the loader is able to skip. */
+  /**
+   * Creates the exception for a value that this server cannot store, but that the loader can skip.
+   */
   public static ValueFormatException absentType(String message, String type) {
     return new ValueFormatException(message, true, type);
   }
@@ -36,7 +41,7 @@ public final class ValueFormatException extends IOException {
     return absentType;
   }
 
-  /** Whether {@code failure} is, or was caused by, a value of a type that this server lacks. */
+  /** Whether {@code failure} or one of its causes reports an unsupported value type. */
   public static boolean isUnsupportedType(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof ValueFormatException value) {

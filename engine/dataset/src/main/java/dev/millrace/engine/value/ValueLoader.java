@@ -13,10 +13,10 @@ public interface ValueLoader {
   boolean reads(int rdbType);
 
   /**
-   * Stores the value from {@code from} under an absent key. If it throws, the key is still absent
-   * and no memory is lost.
+   * Reads a value and stores it under a key that does not exist yet. On an exception, the key is
+   * not created and no memory is leaked.
    *
-   * @param hash of the key
+   * @param hash the hash of the key
    * @param expireAtMillis when the key expires, or {@link Database#NO_EXPIRY}
    * @return the new entry; 0 if the value is empty, which creates no key
    * @throws ValueFormatException if the bytes are not a valid value

@@ -9,13 +9,13 @@ package dev.millrace.engine.value;
  * <p>Owned by: executor thread.
  */
 public interface ValueSink {
-  /** Begins the value: its type byte, which RDB writes before the key. */
+  /** Begins the value by writing its type byte. In an RDB, that byte precedes the key. */
   void type(int rdbType);
 
   /** Writes an unsigned number in RDB's length encoding. */
   void length(long value);
 
-  /** A string in RDB's string encoding, compressed or written as a number where that is shorter. */
+  /** Writes an RDB string. It is compressed or integer-encoded if that saves space. */
   void string(long address, long bytes);
 
   /** Writes a number as a decimal string. */
@@ -28,8 +28,9 @@ public interface ValueSink {
   void raw(long address, long bytes);
 
   /**
-   * Appends data to a value that its RDB type cannot represent. A snapshot stores it as an aux
-   * field, and a DUMP payload between the value and the footer. Other servers ignore both.
+   * Attaches extra data to the value, for information that the RDB type cannot represent. A
+   * snapshot stores the data as an aux field. A DUMP payload stores it between the value and the
+   * footer. Redis and Valkey ignore the data in both cases.
    */
   default void annotation(long address, long bytes) {}
 }

@@ -40,9 +40,10 @@ public interface ValueSource {
   int oneByte() throws IOException;
 
   /**
-   * After a value: reads the next {@link ValueSink#annotation} as a {@link #string}.
+   * Reads the next {@link ValueSink#annotation} that follows the value, in the same way as {@link
+   * #string}.
    *
-   * @return false if none follows
+   * @return false if no annotation follows
    */
   default boolean annotation() throws IOException {
     return false;

@@ -4,7 +4,7 @@ import dev.millrace.engine.struct.Walk;
 import java.util.ArrayDeque;
 
 /**
- * The walks over the parts of one value, advanced one after another.
+ * Combines several {@link Walk}s, each over one part of a value, and runs them in order.
  *
  * <p>Owned by: executor thread.
  */

@@ -260,7 +260,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     return log.totals();
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the denial counters, for CONFIG RESETSTAT. */
   public void resetStatistics() {
     log.resetTotals();
   }
@@ -292,7 +292,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     return commands;
   }
 
-  /** Every user as a line of the ACL file or the configuration file. */
+  /** Formats each user as one line for the ACL file or the configuration file. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>();
     users.forEach((name, user) -> lines.add("user " + name + " " + text.of(user)));
@@ -342,8 +342,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * Updates a user in place, and disconnects its clients that are subscribed to channels it can no
-   * longer access.
+   * Updates a user in place. Disconnects any of the user's clients that are subscribed to a channel
+   * that is now forbidden.
    */
   private void replace(AclUser known, AclUser changed, @Nullable Client caller) {
     for (Client client : List.copyOf(clients.all())) {
@@ -449,7 +449,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   private void replaceUsers(Map<String, AclUser> loaded, @Nullable Client caller) {
     for (AclUser known : List.copyOf(users.values())) {
       AclUser changed = loaded.get(known.name());
-      // Redis 7.0 disconnects the clients of every user but the default one, changed or not.
+      // Redis 7.0 disconnects the clients of all non-default users, even if a user's rules are
+      // unchanged.
       if (changed != null && (known == defaultUser || !commands.version().isRedis70())) {
         replace(known, changed, caller);
       } else {

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Recent denials for ACL LOG, newest first. A repeat of an event within a minute increments its
- * count instead of adding an entry. Bounded by {@code acllog-max-len} (L7).
+ * Recent denials for ACL LOG, newest first. A denial that repeats within a minute increments the
+ * existing entry's count. The length is limited by {@code acllog-max-len} (law L7).
  *
  * <p>Owned by: executor thread.
  */
@@ -18,7 +18,7 @@ final class AccessLog {
   private static final long GROUPED_MILLIS = 60_000;
   private static final int GROUPING_SCAN_MAX = 10;
 
-  /** One event. */
+  /** One entry of ACL LOG. */
   static final class Entry {
     final Denial reason;
     final String context;

@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * Reads and writes the {@code aclfile}, which has one {@code user} line per user. Both block on
- * disk I/O, so they must not run on the executor thread (L6).
+ * Reads and writes the {@code aclfile}, which has one {@code user} line per user. These methods
+ * block on disk I/O, so they must not run on the executor thread (law L6).
  */
 public final class AclFile {
   private AclFile() {}
@@ -28,7 +28,7 @@ public final class AclFile {
     }
   }
 
-  /** Rewrites the file, as {@link RewrittenFile} does. */
+  /** Replaces the ACL file's content using {@link RewrittenFile}. */
   public static void write(Path file, String content) throws IOException {
     RewrittenFile.write(file, content.getBytes(StandardCharsets.ISO_8859_1));
   }

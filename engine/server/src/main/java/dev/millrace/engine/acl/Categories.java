@@ -33,13 +33,16 @@ public final class Categories {
           "transaction",
           "scripting");
 
-  /** The categories of Redis 8's modules. Most have no commands here, but ACL files name them. */
+  /**
+   * The ACL categories of Redis 8's modules. Most have no commands in Millrace, but are accepted
+   * because existing ACL files use them.
+   */
   private static final List<String> OF_MODULES =
       List.of("bloom", "cms", "cuckoo", "json", "search", "tdigest", "timeseries", "topk");
 
   private Categories() {}
 
-  /** The categories of a command in the order of COMMAND INFO, those of modules last. */
+  /** Returns a command's ACL categories in COMMAND INFO order, with module categories last. */
   public static List<String> of(Command command) {
     return Stream.concat(ALL.stream(), OF_MODULES.stream())
         .filter(command.categories()::contains)
@@ -55,7 +58,7 @@ public final class Categories {
     return listed;
   }
 
-  /** Whether a rule or ACL CAT may name this category, given in lower case. */
+  /** Whether this lower-case category name is valid in an ACL rule or in ACL CAT. */
   static boolean exists(String category, RedisVersion version) {
     return listed(version).contains(category)
         || (!version.isRedis70() && OF_MODULES.contains(category));

@@ -10,8 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Which commands are allowed: one bit for each command and subcommand, and for some commands a list
- * of first arguments with which they are allowed although their bit is not set.
+ * The set of allowed commands, stored as one bit per command and subcommand. A denied command can
+ * also have a list of first arguments that make it allowed, as in {@code +select|0}.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,7 +19,10 @@ final class CommandSet {
   private final BitSet bits = new BitSet();
   private final Map<Integer, List<String>> firstArguments = new HashMap<>();
 
-  /** The rules applied since {@link #setAll}, in order, without those that a later one replaced. */
+  /**
+   * The rules applied since {@link #setAll}, in order. A rule is removed when a later rule
+   * overrides it.
+   */
   private final List<String> rules = new ArrayList<>();
 
   /** Whether commands added in future releases are allowed. */

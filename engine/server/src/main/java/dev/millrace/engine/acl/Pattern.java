@@ -27,7 +27,10 @@ record Pattern(String text, long address, int permissions) {
     return (permissions & wanted) == wanted && text.equals("*");
   }
 
-  /** Compares the pattern literally, as required for pattern subscriptions. */
+  /**
+   * Whether the pattern's text equals the given bytes. PSUBSCRIBE permissions use this literal
+   * comparison.
+   */
   boolean is(long string, int length) {
     return text.length() == length && Memory.equal(address, string, length);
   }

@@ -9,10 +9,12 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Formats users as rules that recreate them. Command rules are shown as they were given.
+ * Formats an ACL user as the rules that would recreate it. Command rules are normally shown as they
+ * were given.
  *
- * <p>With {@code redis-version 7.0} they are derived from the allowed commands instead: first
- * categories, greedily choosing the one with the fewest exceptions, and then the exceptions.
+ * <p>With {@code redis-version 7.0}, command rules are derived from the set of allowed commands
+ * instead. Category rules come first, chosen greedily to need the fewest exceptions. The exceptions
+ * follow as rules for single commands.
  */
 final class RuleText {
   private final CommandTable commands;
@@ -105,8 +107,8 @@ final class RuleText {
   }
 
   /**
-   * Among the categories with more matching than mismatching commands, returns the one with the
-   * fewest mismatches.
+   * Picks the next category rule for describing the allowed commands. The rule must be correct for
+   * most commands in the category. Among such rules, the one that needs the fewest exceptions wins.
    */
   private @org.jspecify.annotations.Nullable String closest(
       CommandSet left, boolean additive, Set<String> applied) {

@@ -187,7 +187,7 @@ final class Rules {
         selector.channels.clear();
       }
       case "alldbs", "+@array", "-@array" -> {
-        // Every user may use all databases, and there are no commands on arrays.
+        // Nothing to do: every user may use all databases, and Millrace has no array commands.
       }
       case "allcommands", "+@all" -> selector.commands.setAll(true, commands.all());
       case "nocommands", "-@all" -> selector.commands.setAll(false, commands.all());
@@ -247,7 +247,7 @@ final class Rules {
     selector.keys.add(patterns.pattern(text, permissions));
   }
 
-  /** Parses R and W, each at most once; returns 0 for anything else. */
+  /** Parses the key permission letters R and W, each allowed once. Returns 0 for invalid input. */
   private static int permissions(String letters) {
     return switch (letters.toUpperCase(Locale.ROOT)) {
       case "R" -> Pattern.READ;
@@ -257,7 +257,9 @@ final class Rules {
     };
   }
 
-  /** Whether a name or pattern could not be written as one word of an ACL file. */
+  /**
+   * Whether a name or pattern contains whitespace or NUL, and so cannot be written to an ACL file.
+   */
   static boolean hasBlanks(String word) {
     return word.chars().anyMatch(c -> c == ' ' || (c >= '\t' && c <= '\r') || c == 0);
   }

@@ -79,7 +79,7 @@ final class Selector {
 
   private boolean allowsKeys(Command command, Request request, int at) {
     List<KeySpec> specs = command.keySpecs();
-    // If one key spec depends on the arguments, all specs must be resolved together. For example,
+    // If any key spec depends on the arguments, all specs must be resolved together. For example,
     // MIGRATE's key argument is not a key when KEYS is given.
     for (int i = 0; i < specs.size(); i++) {
       if (!isPlain(specs.get(i))) {
@@ -114,8 +114,7 @@ final class Selector {
   }
 
   /**
-   * Whether this selector allows the call and read access to all keys, including keys not named in
-   * the arguments.
+   * Whether this selector allows the call and also grants read access to every key in the keyspace.
    */
   boolean allowsReadingAllKeys(Command command, Request request, int at) {
     return (allKeys || keys.stream().anyMatch(each -> each.isEverythingFor(Pattern.READ)))
@@ -123,8 +122,8 @@ final class Selector {
   }
 
   /**
-   * Whether this selector allows the call and has a read pattern literally equal to the given
-   * argument.
+   * Whether this selector allows the call and grants read access to the key by its exact name. A
+   * wildcard match is not enough.
    */
   boolean allowsReadingByName(Command command, Request request, int key) {
     return keys.stream()

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Parses the {@code user} lines of the configuration file and of the ACL file into users that are
- * not in effect yet.
+ * Parses the {@code user} lines of the configuration file and the ACL file. The resulting users are
+ * returned but not activated.
  *
- * <p>Owned by: executor thread (the starting thread before it runs).
+ * <p>Owned by: executor thread (the startup thread until the executor runs).
  */
 final class UserLines {
   private final Rules rules;

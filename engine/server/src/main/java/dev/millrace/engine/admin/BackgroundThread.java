@@ -37,7 +37,7 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
             task -> environment.newThread("background", task));
   }
 
-  /** Uses a real operating system thread. */
+  /** Creates an instance that uses a real operating system thread, not a simulated one. */
   public BackgroundThread(Executor back) {
     this(Environment.SYSTEM, back);
   }

@@ -20,8 +20,8 @@ import dev.millrace.engine.command.generic.SlotDeletion;
 import java.util.function.Function;
 
 /**
- * CLUSTER, READONLY, READWRITE and ASKING. As in Redis, a standalone server also declares them, so
- * that clients can discover them, and rejects them with Redis's error.
+ * CLUSTER, READONLY, READWRITE and ASKING. As in Redis, a standalone server also declares these
+ * commands, so that clients can discover them. Calling them there fails with Redis's error.
  *
  * <p>Owned by: executor thread.
  */
@@ -305,8 +305,8 @@ public final class ClusterCommands implements CommandGroup {
   }
 
   /**
-   * A Valkey 8 master replicates SETSLOT. It changes no data, so it is ignored when it comes from a
-   * master.
+   * Ignores CLUSTER SETSLOT from a master, and rejects it from clients. Valkey 8 masters replicate
+   * this command, but it changes no data.
    */
   private static void setSlot(Call call) {
     if (!call.client().isMasterOrInternal()) {

@@ -39,7 +39,10 @@ public final class CommandCommands implements CommandGroup {
    */
   private record Details(int protocol, @Nullable Command command) {}
 
-  /** Cached replies. Client libraries request them when they connect, and they never change. */
+  /**
+   * Cache of encoded COMMAND replies. The replies never change, and client libraries request them
+   * when connecting.
+   */
   private final Map<Details, byte[]> encoded = new HashMap<>();
 
   public CommandCommands(CommandTable table) {

@@ -15,7 +15,7 @@ import java.util.List;
 final class CommandReplies {
   private CommandReplies() {}
 
-  /** COMMAND INFO of several commands. */
+  /** Writes the COMMAND INFO reply for several commands. */
   static void details(ReplyWriter reply, Collection<Command> commands) {
     reply.array(commands.size());
     commands.forEach(command -> details(reply, command));
@@ -136,7 +136,7 @@ final class CommandReplies {
     reply.integer(third);
   }
 
-  /** COMMAND DOCS of one command. */
+  /** Writes the COMMAND DOCS reply for one command. */
   static void documentation(ReplyWriter reply, Command command, RedisVersion version) {
     reply.begin();
     int entries = 3;

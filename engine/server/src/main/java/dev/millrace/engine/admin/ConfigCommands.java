@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * CONFIG. REWRITE writes its file on another thread while the caller waits.
+ * The CONFIG command. CONFIG REWRITE writes the file on another thread while the client waits.
  *
  * <p>Owned by: executor thread.
  */
@@ -130,7 +130,7 @@ public final class ConfigCommands implements CommandGroup {
     rewrite(call, false);
   }
 
-  /** CONFIG REWRITE with a line for every directive, whatever its value. */
+  /** Like CONFIG REWRITE, but also writes directives that have their default value. */
   public void rewriteAll(Call call) {
     rewrite(call, true);
   }

@@ -60,7 +60,7 @@ final class Deprecations {
         fullName, version.isRedis70() ? null : DEPRECATED_LATER.get(fullName));
   }
 
-  /** True for a command that servers and tests use, not clients. */
+  /** Whether the command is internal: meant for other servers and tests rather than for clients. */
   static boolean isSystemCommand(String fullName) {
     return SYSTEM.contains(fullName);
   }

@@ -38,8 +38,8 @@ public interface Lifecycle {
   boolean abortShutdown();
 
   /**
-   * Signals that a forced shutdown will follow unless the executor hangs. May be called from any
-   * thread.
+   * Starts the time limit for a forced shutdown, so that the server exits even if the executor
+   * hangs. May be called from any thread.
    */
   default void forcing() {}
 }

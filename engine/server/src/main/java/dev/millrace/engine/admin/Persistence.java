@@ -19,9 +19,9 @@ public interface Persistence {
   /**
    * Saves the dataset to the RDB file.
    *
-   * @param mayWait whether to schedule the save if an AOF base is being written
-   * @param ended called on the executor thread with true if the file was written; only after
-   *     STARTED or SCHEDULED
+   * @param mayWait whether to schedule the save if an AOF base snapshot is being written
+   * @param ended called on the executor thread, with true if the file was written; called only if
+   *     this method returns STARTED or SCHEDULED
    */
   Answer save(boolean mayWait, Consumer<Boolean> ended);
 
@@ -32,12 +32,12 @@ public interface Persistence {
   Answer saveInForeground(Consumer<Boolean> ended);
 
   /**
-   * Writes a new AOF base, after any save in progress. If no AOF is kept for restarts, writes an
-   * AOF that consists of the base only.
+   * Writes a new AOF base snapshot, once any running save has finished. With {@code appendonly no},
+   * writes an AOF that consists of that snapshot only.
    */
   Answer takeBase();
 
-  /** The state of the save that BGSAVE CANCEL cancelled. */
+  /** What BGSAVE CANCEL cancelled: a running save, a scheduled save, or nothing. */
   enum Cancelled {
     RUNNING,
     SCHEDULED,

@@ -165,7 +165,8 @@ public final class PersistenceCommands implements CommandGroup {
   }
 
   /**
-   * During a script, a save would capture only part of its writes, and a failover would wait for
+   * Whether this SHUTDOWN may run while a script is busy. Saving is not allowed, because it would
+   * capture only part of the script's writes. FAILOVER is not allowed, because it would wait for
    * the script.
    */
   private static boolean mayInterruptScript(Request shutdown) {

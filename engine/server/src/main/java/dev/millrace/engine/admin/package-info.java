@@ -1,6 +1,6 @@
 /**
- * Connection and server administration commands. For anything beyond the command API they use small
- * interfaces that are declared here and implemented by the server.
+ * Connection and server administration commands. They reach the rest of the server through small
+ * interfaces, which this package declares and the server implements.
  */
 @NullMarked
 package dev.millrace.engine.admin;

@@ -5,10 +5,10 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 
 /**
- * A blocking RESP client connection; must not be used on the executor (L6). Buffer sizes are fixed
- * and reply sizes are limited (L7).
+ * A blocking RESP client connection; must not be used on the executor (law L6). Buffer sizes are
+ * fixed and reply sizes are limited (law L7).
  *
- * <p>Threads: one thread may read while another writes, and any thread may close it.
+ * <p>Threads: one thread may read while another writes, and any thread may close the connection.
  */
 public final class BlockingClient implements AutoCloseable {
   private final Socket socket;

@@ -12,10 +12,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A socket that never blocks its owner (L6): one virtual thread connects and reads, another writes.
+ * A socket that never blocks its owner (law L6). One virtual thread connects and reads, and another
+ * writes.
  *
- * <p>L7: {@link #send} never rejects data, so the owner must bound the queue, using {@link
- * #unsentBytes} or a count of outstanding requests.
+ * <p>{@link #send} never rejects data, so the owner must limit the send queue (law L7). It can use
+ * {@link #unsentBytes} or count its outstanding requests.
  *
  * <p>Thread-safe.
  */
@@ -131,7 +132,7 @@ public final class DuplexSocket {
         unsentBytes.addAndGet(-bytes.length);
       }
     } catch (IOException | InterruptedException e) {
-      // The reading thread then fails too, and reports the loss.
+      // Closing makes the reading thread fail too, and that thread reports the lost connection.
       closeSocket();
     }
   }

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Retries reads after the socket's short timeout until the peer has been silent for the currently
- * configured limit. This lets a change of {@code repl-timeout} apply to a read that is already
- * blocked.
+ * An input stream whose read timeout can change during a read. The socket itself has a short
+ * timeout, and reads are retried until the currently configured limit is reached. A change of
+ * {@code repl-timeout} therefore also applies to a read that is already blocked.
  *
  * <p>Owned by: the reading thread.
  */

@@ -13,7 +13,10 @@ public sealed interface Reply {
   /** An error: its code and its text. */
   record Failure(String text) implements Reply {}
 
-  /** An integer; always written {@code Reply.Number}, so it does not hide Java's class. */
+  /**
+   * An integer reply. Always refer to it as {@code Reply.Number}, to avoid shadowing {@code
+   * java.lang.Number}.
+   */
   @SuppressWarnings("AvoidCommonTypeNames")
   record Number(long value) implements Reply {}
 

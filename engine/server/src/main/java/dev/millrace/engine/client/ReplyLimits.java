@@ -1,7 +1,7 @@
 package dev.millrace.engine.client;
 
 /**
- * Size limits for replies (L7). Exceeding a limit causes an {@link java.io.IOException}.
+ * Size limits for replies (law L7). Exceeding a limit causes an {@link java.io.IOException}.
  *
  * @param lineBytes maximum line length, including the CR
  * @param textBytes maximum bulk string length
@@ -9,10 +9,13 @@ package dev.millrace.engine.client;
  * @param depth maximum array nesting
  */
 public record ReplyLimits(int lineBytes, int textBytes, int items, int depth) {
-  /** For a server's requests to another server, which have short replies. */
+  /** Limits for server-to-server requests, whose replies are short. */
   public static final ReplyLimits SMALL = new ReplyLimits(64 << 10, 16 << 20, 1024, 8);
 
-  /** For tools, which may read any value: 512 MB is the default {@code proto-max-bulk-len}. */
+  /**
+   * Limits for tools, which may read any value. The 512 MB string limit is the default {@code
+   * proto-max-bulk-len}.
+   */
   public static final ReplyLimits LARGE = new ReplyLimits(1 << 20, 512 << 20, 1 << 24, 32);
 
   /** Returns a copy with a different line limit. */

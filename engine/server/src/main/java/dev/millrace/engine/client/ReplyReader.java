@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads RESP2 replies within {@link ReplyLimits} (L7), as well as the plain lines and raw bytes of
- * the replication protocol. Strings hold one byte per char. Throws {@link EOFException} at end of
- * input.
+ * Reads RESP2 replies, enforcing {@link ReplyLimits} (law L7). Also reads the plain lines and raw
+ * bytes of the replication protocol. Strings hold one byte per char. Throws {@link EOFException} at
+ * end of input.
  *
  * <p>Owned by: the reading thread.
  */
@@ -60,7 +60,10 @@ public final class ReplyReader {
     return count;
   }
 
-  /** The next line, unparsed and without CR and LF. It may be empty, and may end in a bare LF. */
+  /**
+   * Reads the next line, which may be empty, and strips CR and LF. A bare LF is accepted as the
+   * terminator.
+   */
   public String line() throws IOException {
     return upToLineFeed().replace("\r", "");
   }

@@ -43,7 +43,7 @@ public final class Transport {
     return over(connected -> connected, bufferBytes);
   }
 
-  /** As {@link #plain}, over a layer that may be TLS. */
+  /** Like {@link #plain}, but wraps the socket in the given layer, such as TLS. */
   public static Transport over(SocketLayer layer, int bufferBytes) {
     return new Transport(Machine.SYSTEM, layer, bufferBytes, false, 0, null);
   }
@@ -61,8 +61,8 @@ public final class Transport {
   /**
    * Returns a copy whose read timeout can change during a blocked read.
    *
-   * @param pollMillis how often a blocked read rechecks the timeout; also the socket timeout, which
-   *     applies to the layer's handshake
+   * @param pollMillis how often a blocked read rechecks the timeout. This is the socket's own
+   *     timeout, so it also applies to the TLS handshake
    */
   public Transport withReadTimeout(LongSupplier millis, int pollMillis) {
     return new Transport(machine, layer, bufferBytes, keepAlive, pollMillis, millis);

@@ -30,7 +30,7 @@ public record Argument(
     return new Argument(name, "key", "", 0, "", List.of(), List.of());
   }
 
-  /** A key argument described by the given key spec instead of the first. */
+  /** Creates a key argument that refers to the key spec at the given index. */
   public static Argument key(String name, int keySpecIndex) {
     return new Argument(name, "key", "", keySpecIndex, "", List.of(), List.of());
   }

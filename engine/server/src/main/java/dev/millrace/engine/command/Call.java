@@ -40,9 +40,9 @@ public final class Call {
   private boolean isOnReplica;
 
   /**
-   * Binds the state shared by all commands.
+   * Creates the context from the state that all commands share.
    *
-   * @param internal placeholder client until the first command runs
+   * @param internal the client to use until the first command runs
    */
   public Call(
       Keyspace keyspace,
@@ -97,8 +97,8 @@ public final class Call {
   }
 
   /**
-   * Finishes the command and, if it changed data, adds it to the effects to propagate. Called only
-   * by the dispatcher.
+   * Finishes the command, and queues it for propagation if it changed data. Called only by the
+   * dispatcher.
    */
   public void end() {
     if (changes > 0) {
@@ -113,7 +113,8 @@ public final class Call {
   }
 
   /**
-   * Whether the command is in the replication stream already, so that its effects are discarded.
+   * Whether the command is being replayed from a master or the AOF. Such a command is already in
+   * the replication stream, so it is not propagated again.
    */
   public boolean isReplayed() {
     return client.isMasterOrInternal() && !effects.isMigration();
@@ -168,14 +169,16 @@ public final class Call {
     return keyspace.database(client.database());
   }
 
-  /** The dataset's time during this command: for expiry and for times that are stored. */
+  /**
+   * The current time on the dataset's clock. Use it for expiry and for timestamps stored in values.
+   */
   public long nowMillis() {
     return nowMillis - keyspace().clock().lagMillis();
   }
 
   /**
-   * The server's time during this command, for timeouts. Differs from the dataset's time only with
-   * voters.
+   * The current time on the server's clock, for timeouts. It differs from {@link #nowMillis} only
+   * with synchronous replication (voters).
    */
   public long serverMillis() {
     return nowMillis;
@@ -194,8 +197,9 @@ public final class Call {
   }
 
   /**
-   * Compares an argument with a lower-case keyword, ignoring case. Redis stops comparing at a NUL
-   * byte but propagates the whole argument, so keywords from a master also end at the first NUL.
+   * Compares an argument with a lower-case keyword, ignoring case. In a command from a master, the
+   * keyword ends at the first NUL byte. The reason is that Redis stops comparing at a NUL, but
+   * propagates the whole argument.
    */
   public boolean is(int argument, byte[] lowerCaseWord) {
     int length = request.length(argument);
@@ -219,7 +223,10 @@ public final class Call {
     return request.text(argument);
   }
 
-  /** The hash of a key argument. The I/O thread has precomputed it for the first key. */
+  /**
+   * Returns the hash of a key argument. For the first key, the I/O thread has already computed the
+   * hash.
+   */
   public long keyHash(int argument) {
     if (argument == command.firstKey() && request.command() == command) {
       return request.keyHash();
@@ -260,8 +267,8 @@ public final class Call {
   }
 
   /**
-   * Begins an effect to be propagated in place of the command itself, on the client's database,
-   * with {@code argc} arguments, its name included. May be called several times.
+   * Starts a replacement command to propagate instead of the running one, in the client's database.
+   * {@code argc} includes the command name. May be called several times.
    */
   public Effects effect(int argc) {
     replaced = true;
@@ -269,16 +276,16 @@ public final class Call {
   }
 
   /**
-   * Suppresses propagation of this command although it changed the dataset; the change is covered
-   * elsewhere.
+   * Suppresses propagation of this command although it changed the dataset. Use it when the change
+   * is propagated in another way.
    */
   public void withoutPropagation() {
     replaced = true;
   }
 
   /**
-   * Propagates the expirations triggered by this command individually instead of in MULTI/EXEC. An
-   * enclosing transaction or script stays atomic.
+   * Propagates the deletions of keys that expired during this command without MULTI/EXEC. Has no
+   * effect inside a transaction or script, which must stay atomic.
    */
   public void expiredApart() {
     if (effects.count() > 1 && !client.mayNotBlock()) {
@@ -390,7 +397,7 @@ public final class Call {
     return replyBytes;
   }
 
-  /** Called only by the dispatcher. */
+  /** Records the reply size of the command that just ran. Called only by the dispatcher. */
   public void replyBytes(long bytes) {
     replyBytes = bytes;
   }
@@ -414,7 +421,7 @@ public final class Call {
     return waiters;
   }
 
-  /** Changes since the start, for INFO's rdb_changes_since_last_save. */
+  /** The number of dataset changes since startup, for INFO's rdb_changes_since_last_save. */
   public long changesTotal() {
     return changesTotal;
   }

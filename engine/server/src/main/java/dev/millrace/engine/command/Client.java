@@ -55,7 +55,8 @@ public final class Client {
     void abandoned(Client client);
 
     /**
-     * Called after the transaction that started the wait has run, before its reply is sent.
+     * Called if the client blocked inside EXEC, after the transaction has run but before its reply
+     * is sent.
      *
      * @param replyStart offset of the EXEC reply in the client's pending output
      */
@@ -67,9 +68,9 @@ public final class Client {
     }
 
     /**
-     * Whether the awaited event may never happen. If so, the wait is cancelled when the client's
-     * input closes. Otherwise the client is waiting for server work, and gets its reply even after
-     * a half-close.
+     * Whether the wait could last forever. Such a wait is cancelled when the client closes its
+     * sending side. Any other wait is for server work, and the client gets its reply even after a
+     * half-close.
      */
     default boolean isOpenEnded() {
       return true;
@@ -270,7 +271,9 @@ public final class Client {
     return hold == Hold.RELEASED;
   }
 
-  /** True for the master link and internal clients, such as AOF replay: they are never refused. */
+  /**
+   * True for the master link and internal clients (AOF replay), whose commands are never refused.
+   */
   public boolean isMasterOrInternal() {
     return masterOrInternal;
   }
@@ -362,7 +365,7 @@ public final class Client {
     this.blockedUntilMillis = untilMillis;
   }
 
-  /** True while a {@link Hold} keeps its batch waiting. */
+  /** Whether the client's next command has to wait; {@link Hold} gives the reason. */
   public boolean isSuspended() {
     return hold != Hold.NONE && hold != Hold.RELEASED;
   }
@@ -371,12 +374,12 @@ public final class Client {
     return hold;
   }
 
-  /** Only {@link Clients} calls it. */
+  /** Sets the reason why the client has to wait. Call this only through {@link Clients}. */
   void hold(Hold value) {
     this.hold = value;
   }
 
-  /** Whether the client is queued to have its replies flushed at the end of this round. */
+  /** Whether the client's replies will be flushed at the end of this executor loop iteration. */
   public boolean isOutputPending() {
     return outputPending;
   }
@@ -395,8 +398,8 @@ public final class Client {
   }
 
   /**
-   * Records that the client published a message, which is replicated like a write but exposes no
-   * keys.
+   * Records that the client published a message. Publishing is replicated like a write, but its
+   * reply does not depend on any key.
    */
   public void published() {
     seen = seen == Seen.NOTHING ? Seen.CHANNELS : seen;
@@ -419,9 +422,7 @@ public final class Client {
     this.gotMessage = value;
   }
 
-  /**
-   * Number of this client's replies held in the reply gate until their replication offset is safe.
-   */
+  /** Number of this client's replies that wait for writes to be persisted or committed. */
   public int repliesHeld() {
     return repliesHeld;
   }
@@ -537,7 +538,7 @@ public final class Client {
     this.tracking = value;
   }
 
-  /** Defers a message while replies are being dropped; see {@link #releaseAside}. */
+  /** Buffers a push message while CLIENT REPLY is dropping replies; see {@link #releaseAside}. */
   public void putAside(long address, long bytes) {
     if (deferredMessages == null) {
       deferredMessages = new DeferredMessages();
@@ -545,7 +546,10 @@ public final class Client {
     deferredMessages.add(address, bytes);
   }
 
-  /** Writes the deferred messages. Call it only when no reply is about to be dropped. */
+  /**
+   * Writes the messages buffered by {@link #putAside}. Do not call while the current reply may
+   * still be dropped.
+   */
   public void releaseAside() {
     if (deferredMessages != null) {
       deferredMessages.writeTo(reply);

@@ -1,8 +1,8 @@
 package dev.millrace.engine.command;
 
 /**
- * Options and metadata set by the client. The options that every command reads are in {@link
- * Client}.
+ * Options and metadata set by the client. Options that are checked on every command are in {@link
+ * Client} instead.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,7 +21,7 @@ public final class ClientOptions {
     readsFromReplica = false;
   }
 
-  /** CLIENT NO-EVICT. */
+  /** Whether the client is exempt from client eviction (CLIENT NO-EVICT). */
   public boolean isNoEvict() {
     return noEvict;
   }
@@ -30,7 +30,7 @@ public final class ClientOptions {
     noEvict = value;
   }
 
-  /** SCRIPT DEBUG. */
+  /** Whether the client has turned on SCRIPT DEBUG. */
   public boolean debugsScripts() {
     return debugsScripts;
   }
@@ -39,7 +39,7 @@ public final class ClientOptions {
     debugsScripts = value;
   }
 
-  /** Whether a replica in a cluster may serve its reads (READONLY). */
+  /** Whether the client has sent READONLY, which lets a cluster replica serve its reads. */
   public boolean readsFromReplica() {
     return readsFromReplica;
   }
@@ -48,7 +48,7 @@ public final class ClientOptions {
     readsFromReplica = value;
   }
 
-  /** CLIENT CAPA redirect. */
+  /** Whether the client has sent {@code CLIENT CAPA redirect}. */
   public boolean understandsRedirects() {
     return understandsRedirects;
   }

@@ -32,7 +32,7 @@ public final class Clients {
 
   private Supplier<@Nullable MasterPeer> master = () -> null;
 
-  // Written by hand, because Comparator's combinators generate code at every startup.
+  // Comparator.comparing() is avoided here, because it generates classes at every startup.
   private static int byDeadline(Client one, Client other) {
     int earlier = Long.compare(one.blockedUntilMillis(), other.blockedUntilMillis());
     return earlier != 0 ? earlier : Long.compare(one.id(), other.id());
@@ -91,7 +91,7 @@ public final class Clients {
     return blockedCount + pauses.waitingCount();
   }
 
-  /** Schedules the client's replies to be flushed at the end of the executor's round. */
+  /** Schedules the client's replies to be flushed at the end of this executor loop iteration. */
   public void wrote(Client client) {
     if (!client.isOutputPending()) {
       client.outputPending(true);
@@ -118,10 +118,11 @@ public final class Clients {
   }
 
   /**
-   * Unblocks a client whose reply has been written. The rest of its batch runs in this round.
+   * Unblocks a client whose reply has been written. Its remaining pipelined commands run in this
+   * executor loop iteration.
    *
    * @param replyMark {@link dev.millrace.engine.protocol.ReplyWriter#bytesPending} before the reply
-   *     was written, used to drop it if CLIENT REPLY has disabled replies
+   *     was written; used to drop the reply if CLIENT REPLY has disabled replies
    */
   public void unblock(Client client, long replyMark) {
     assert client.isBlocked();
@@ -178,8 +179,8 @@ public final class Clients {
   }
 
   /**
-   * Unblocks all clients waiting for keys or replicas with Redis's role change error, and
-   * disconnects them. On a replica, the awaited event might never happen.
+   * Called when this master becomes a replica. Clients blocked on keys or on replicas get Redis's
+   * role change error and are disconnected, because they might otherwise wait forever.
    */
   public void roleChanged() {
     demotions++;
@@ -195,12 +196,12 @@ public final class Clients {
     }
   }
 
-  /** Suspends a client until {@link #resume}. The client keeps its batch. */
+  /** Suspends a client until {@link #resume}. Its pending commands are kept. */
   public void suspend(Client client, Hold why) {
     client.hold(why);
   }
 
-  /** Resumes a suspended client in this round. */
+  /** Resumes a suspended client in this executor loop iteration. */
   public void resume(Client client) {
     if (client.isSuspended()) {
       makeRunnable(client);
@@ -208,8 +209,8 @@ public final class Clients {
   }
 
   /**
-   * Whether a client's connection is closed, or about to be. A client that is closing after QUIT
-   * stays connected, and holds memory, for as long as it does not read its replies.
+   * Whether a client's connection is closed, or about to be. QUIT alone is not enough: the client
+   * stays connected, and uses memory, until it has read its replies.
    */
   public static boolean isDisconnecting(Client client) {
     Connection connection = client.connection();

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A container such as CONFIG has subcommands and usually no handler of its own.
  *
- * <p>Immutable once its table has numbered it, except for {@link #statistics()}, which the executor
- * thread owns.
+ * <p>Immutable once registered in a {@link CommandTable}, except for {@link #statistics()}, which
+ * the executor thread owns.
  */
 public final class Command implements KnownCommand {
   private final String name;
@@ -54,7 +54,7 @@ public final class Command implements KnownCommand {
   private final boolean denyOom;
   private final boolean showsItself;
 
-  /** Whether this command or any of its subcommands has a preparation step. */
+  /** Whether this command or any of its subcommands has a {@link Preparation}. */
   private final boolean isPrepared;
 
   private final int firstKey;
@@ -65,8 +65,8 @@ public final class Command implements KnownCommand {
   private int number = -1;
 
   /**
-   * Supplies a request's effective flags when they depend on its arguments, as with a script that
-   * declares its own flags.
+   * Determines the flags for one request, for commands whose flags depend on the arguments. For
+   * example, a script can declare its own flags.
    */
   @FunctionalInterface
   public interface Judgement {
@@ -77,7 +77,7 @@ public final class Command implements KnownCommand {
   /** Finds the keys of a command that wraps another command. */
   @FunctionalInterface
   public interface Keys {
-    /** As {@link KeyFinder#find}. */
+    /** Returns the keys of the request; see {@link KeyFinder#find}. */
     List<KeyFinder.Key> of(Request request, int at);
   }
 
@@ -221,7 +221,7 @@ public final class Command implements KnownCommand {
     return bits;
   }
 
-  @SuppressWarnings("EnumOrdinal") // never stored or sent
+  @SuppressWarnings("EnumOrdinal") // the ordinal is never stored or sent
   private static long bitOf(Enum<?> mark) {
     assert mark.ordinal() < Long.SIZE;
     return 1L << mark.ordinal();
@@ -248,8 +248,8 @@ public final class Command implements KnownCommand {
   }
 
   /**
-   * Whether both commands have the same admission flags, so that every server state rejects either
-   * both or neither.
+   * Whether this command and the other are rejected in exactly the same server states, such as
+   * loading or out of memory.
    */
   public boolean isRefusedLike(Command other) {
     return write == other.write
@@ -262,8 +262,8 @@ public final class Command implements KnownCommand {
   }
 
   /**
-   * Returns the command whose flags apply to this request in admission checks: whether it writes,
-   * needs memory or may read stale data.
+   * Returns a command whose flags describe this particular request: whether it writes, needs memory
+   * or may read stale data. The result is usually this command itself.
    */
   public Command judged(Request request) {
     if (judgement == null || !accepts(request.argc())) {
@@ -289,15 +289,14 @@ public final class Command implements KnownCommand {
     return null;
   }
 
-  /** The preparation that must finish before the request runs; null for most commands. */
+  /**
+   * The one-time initialization that must finish before the request runs; null for most commands.
+   */
   public @Nullable Preparation preparation(Request request) {
     return isPrepared ? called(request).preparation : null;
   }
 
-  /**
-   * Whether MONITOR shows this command before the commands it invokes instead of after them, as for
-   * scripts.
-   */
+  /** Whether MONITOR shows this command before the commands that it invokes. True for scripts. */
   public boolean showsItself() {
     return showsItself;
   }
@@ -349,7 +348,9 @@ public final class Command implements KnownCommand {
     return !subcommands.isEmpty();
   }
 
-  /** The handler. For a container, it handles calls without a subcommand (COMMAND) or is null. */
+  /**
+   * The command's handler. A container has one only if it runs without a subcommand, like COMMAND.
+   */
   public @Nullable CommandHandler handler() {
     return handler;
   }
@@ -364,12 +365,15 @@ public final class Command implements KnownCommand {
     return member;
   }
 
-  /** Index of the last key of the first spec; negative: from the end of the arguments; 0: none. */
+  /**
+   * The argument index of the last key in the first key spec, or 0 if there is none. A negative
+   * index counts from the end.
+   */
   public int lastKey() {
     return lastKey;
   }
 
-  /** Distance between keys of the first spec. */
+  /** The distance between keys in the first key spec. */
   public int step() {
     return step;
   }
@@ -451,13 +455,16 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** ACL categories that the flags do not imply already (string, keyspace, connection…). */
+    /** Adds ACL categories that the flags do not imply, such as string, keyspace or connection. */
     public Builder categories(String... more) {
       categories.addAll(Arrays.asList(more));
       return this;
     }
 
-    /** Keys from {@code first} to {@code last} (negative: from the end), every {@code step}. */
+    /**
+     * Declares a key at every {@code step}-th argument from {@code first} to {@code last}. A
+     * negative index counts from the end.
+     */
     public Builder keys(int first, int last, int step, String... keyFlags) {
       keySpecs.add(KeySpec.range(first, last, step, keyFlags));
       return this;
@@ -528,7 +535,7 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** Sets a preparation step that must finish before the command runs. */
+    /** Sets a one-time initialization that must finish before the command runs. */
     public Builder preparedBy(Preparation what) {
       this.preparation = what;
       return this;
@@ -539,7 +546,7 @@ public final class Command implements KnownCommand {
       return build(Interception.NONE);
     }
 
-    /** Builds the command with its handlers wrapped by the interception. */
+    /** Builds the command, wrapping each handler with the given {@link Interception}. */
     Command build(Interception interception) {
       if (subcommands.isEmpty() && handler == null) {
         throw new IllegalStateException(name + " needs a handler or subcommands");

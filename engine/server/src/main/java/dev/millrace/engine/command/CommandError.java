@@ -9,15 +9,18 @@ public final class CommandError extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /**
-   * The cause of an error, which determines whether a replica may continue after a failed write
-   * (L5).
+   * The cause of an error. It determines whether a replica keeps replicating after a write from its
+   * master fails (law L5).
    */
   public enum Kind {
-    /** Invalid arguments, or any cause not known to be the data. A replica stops. */
+    /** Invalid arguments, or an unknown cause. A replica stops replicating. */
     ARGUMENTS,
-    /** The dataset: a key is missing or has an unexpected type or value. A replica continues. */
+    /** A key is missing, or has an unexpected type or value. A replica keeps replicating. */
     DATA,
-    /** A setting of this server. A replica stops, but another server may accept the command. */
+    /**
+     * A setting of this server forbids the command, although another server may accept it. A
+     * replica stops replicating.
+     */
     CONFIGURATION
   }
 
@@ -50,7 +53,7 @@ public final class CommandError extends RuntimeException {
     this.kind = kind;
   }
 
-  /** An error that the same arguments would not cause on another dataset. */
+  /** Creates an error that is caused by the stored data rather than by the arguments. */
   public static CommandError ofData(String reply) {
     return new CommandError(Kind.DATA, reply);
   }

@@ -21,7 +21,10 @@ public final class CommandStatistics {
     }
   }
 
-  /** Adds time or a failure of a call that blocked on keys, without counting the call. */
+  /**
+   * Records extra run time or a failure for a blocking command, without incrementing the call
+   * count.
+   */
   public void ended(long durationNanos, boolean withError) {
     nanos += durationNanos;
     if (withError) {
@@ -54,7 +57,7 @@ public final class CommandStatistics {
     return slowCalls;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counters, for CONFIG RESETSTAT. */
   public void reset() {
     slowCalls.reset();
     calls = 0;

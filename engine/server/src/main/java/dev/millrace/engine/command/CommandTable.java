@@ -44,7 +44,7 @@ public final class CommandTable implements CommandLookup {
     return mode;
   }
 
-  /** Sets the version that the server reports, before anything is declared. */
+  /** Sets the Redis version that the server reports. Call before declaring any command. */
   public CommandTable reporting(RedisVersion reported) {
     version = reported;
     return this;
@@ -61,7 +61,7 @@ public final class CommandTable implements CommandLookup {
     return this;
   }
 
-  /** Sets the interception that wraps command handlers. Call before declaring any command. */
+  /** Sets the hook that wraps command handlers. Call before declaring any command. */
   public CommandTable around(Interception somebody) {
     interception = somebody;
     return this;
@@ -190,7 +190,7 @@ public final class CommandTable implements CommandLookup {
     return container == null ? null : container.subcommands().get(folded.substring(bar + 1));
   }
 
-  /** The names under which clients and scripts find commands. */
+  /** Returns the command lookup for clients and scripts, which applies {@code rename-command}. */
   public TypedNames typed() {
     return typed;
   }

@@ -7,19 +7,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 
 /**
- * Marker keys with which a cluster master records that its keys in a slot range are only copies of
- * another shard's keys. A mark hashes to the first slot of the range, and its value is the last
- * slot. MSET creates marks. DEL removes them once the shard owns the slots, and UNLINK removes them
- * once it has deleted the copies. Backups and AOFs contain these commands, so their meaning must
- * not change.
+ * Marker keys for slot migration. A marker records that this master's keys in a slot range are only
+ * copies of another shard's keys. The marker's name hashes to the first slot of the range, and its
+ * value is the last slot.
+ *
+ * <p>MSET creates markers. DEL removes them when this shard has become the owner of the slots.
+ * UNLINK removes them when this shard has deleted the copies. Backups and AOFs contain these
+ * commands, so their meaning must not change.
  *
  * <p>Thread-safe.
  */
 public final class CopyMarks {
-  /** The key prefix of every mark. */
+  /** The name prefix of every marker key. */
   public static final String PREFIX = "millrace:copied-up-to:{";
 
-  /** The length of every name: two bytes of hash tag and a brace follow the prefix. */
+  /** The length of a marker key's name: the prefix, a two-byte hash tag and a closing brace. */
   public static final int NAME_BYTES = PREFIX.length() + 3;
 
   private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
@@ -30,11 +32,11 @@ public final class CopyMarks {
 
   private CopyMarks() {}
 
-  /** The name of the mark in a slot. */
+  /** Returns the name of the marker key that hashes to this slot. */
   public static byte[] name(int slot) {
     byte[] name = (PREFIX + "  }").getBytes(StandardCharsets.US_ASCII);
-    // Four checksums map to each slot, each produced by one byte pair. Skip pairs with a closing
-    // brace, which would end the hash tag.
+    // Find a two-byte hash tag for the slot. Four CRC16 values map to each slot, so there are four
+    // candidates. Skip any that contains a closing brace, which would end the tag.
     for (int checksum = slot; ; checksum += SlotHashing.SLOTS) {
       int pair = withChecksum(checksum);
       name[TAG] = (byte) (pair >>> Byte.SIZE);
@@ -54,17 +56,17 @@ public final class CopyMarks {
     return pair;
   }
 
-  /** Whether a key is a mark. */
+  /** Whether a key is one of these marker keys. */
   public static boolean isMark(long address, int length) {
     return length == NAME_BYTES && Memory.equalAscii(address, TAG, PREFIX_BYTES);
   }
 
-  /** Whether a command sets or deletes marks. Such a command may span several slots. */
+  /** Whether a command sets or deletes marker keys. Such a command may span several slots. */
   public static boolean areChangedBy(Request request) {
     return request.argc() > 1 && isMark(request.address(1), request.length(1));
   }
 
-  /** The slots that the mark of this name and value covers. */
+  /** Returns the slot range that a marker key covers, given its name and value. */
   public static BitSet slots(long nameAddress, long value) {
     int first = SlotHashing.slot(nameAddress, NAME_BYTES);
     BitSet slots = new BitSet();

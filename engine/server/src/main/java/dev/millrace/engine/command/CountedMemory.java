@@ -15,7 +15,7 @@ public final class CountedMemory {
     return maxmemoryBytes;
   }
 
-  /** The remaining memory: unread replies and queued requests. */
+  /** Memory that does not count toward {@code maxmemory}: unread replies and queued requests. */
   public long bufferedBytes() {
     return bufferedBytes;
   }

@@ -7,9 +7,9 @@ import dev.millrace.engine.value.hash.FieldExpiredListener;
 import dev.millrace.engine.value.hash.HashType;
 
 /**
- * Propagates expired and evicted keys and expired fields as DEL or HDEL, ahead of the effects of
- * the command that triggered the deletion. Watchers and subscribers are notified as for any other
- * change.
+ * Propagates expired and evicted keys as DEL, and expired hash fields as HDEL. The deletion is
+ * propagated before the command that triggered it. Watchers and subscribers are notified as for any
+ * other change.
  *
  * <p>Owned by: executor thread.
  */

@@ -10,13 +10,13 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the effects of one unit of work (a command or a transaction), that is, the commands to
- * propagate for it. They are appended to the replication stream when the unit ends.
+ * Collects the effects of one command or transaction, that is, the commands to propagate for it.
+ * The effects are appended to the replication stream when the command or transaction ends.
  *
  * <p>A command propagated verbatim is stored as the address of its request bytes, so it is copied
- * only once; other effects are encoded here. Multiple effects are wrapped in MULTI/EXEC so that a
- * replica never applies part of a unit. Expirations triggered by SCAN or RANDOMKEY need not be
- * atomic and are propagated individually.
+ * only once. Other effects are encoded here. Multiple effects are wrapped in MULTI/EXEC, so that a
+ * replica applies them atomically. Expirations triggered by SCAN or RANDOMKEY need not be atomic
+ * and are propagated individually.
  *
  * <p>Owned by: executor thread.
  */
@@ -25,7 +25,7 @@ public final class Effects implements AutoCloseable {
   private static final int SCRATCH_BYTES = 64 * 1024;
   private static final int SCRATCH_BYTES_KEPT = 1024 * 1024;
 
-  /** Receives the effects of a finished unit. */
+  /** Receives the commands to propagate when a command or transaction ends. */
   public interface Sink {
     /** Appends one command's bytes, which act on database {@code database}. */
     void append(int database, long address, long bytes);
@@ -42,11 +42,12 @@ public final class Effects implements AutoCloseable {
   private boolean sealed;
   private @Nullable LabeledUnits labeled;
 
-  // A script or a transaction may have millions of effects.
+  // Parallel arrays with one element per propagated command. A script or a transaction may
+  // propagate millions of commands.
   private final Longs database = new Longs();
 
-  // The absolute address of a verbatim command, or the bitwise complement of an encoded command's
-  // offset in the scratch buffer.
+  // Where each command's bytes are. For a verbatim command this is its address. For a rewritten
+  // command it is the bitwise complement of its offset in the scratch buffer.
   private final Longs place = new Longs();
   private final Longs length = new Longs();
 
@@ -55,12 +56,12 @@ public final class Effects implements AutoCloseable {
     Memory.put(constants.address() + 32, EXEC, 0, EXEC.length);
   }
 
-  /** Number of effects collected so far in this unit. */
+  /** The number of commands queued for propagation so far. */
   public int count() {
     return (int) place.size();
   }
 
-  /** Discards all effects after the first {@code mark}. */
+  /** Keeps the first {@code mark} queued commands and discards the rest. */
   public void truncate(int mark) {
     assert mark <= count();
     if (mark == 0) {
@@ -88,12 +89,15 @@ public final class Effects implements AutoCloseable {
     }
   }
 
-  /** Sets whether any commands have been renamed. */
+  /** Sets whether {@code rename-command} has renamed any command. */
   public void renames(boolean some) {
     renames = some;
   }
 
-  /** Uses the original command name, so that AOF loading and replicas do not depend on renames. */
+  /**
+   * Propagates a request under the command's original name, so that AOF loading and replicas do not
+   * depend on {@code rename-command}.
+   */
   private void withOriginalName(int databaseIndex, Request request, Command command) {
     command(databaseIndex, request.argc());
     argument(command.nameBytes());
@@ -103,8 +107,8 @@ public final class Effects implements AutoCloseable {
   }
 
   /**
-   * Starts an effect with {@code argc} arguments, including the name. Exactly {@code argc} calls to
-   * {@code argument} must follow.
+   * Starts a command to propagate, with {@code argc} arguments including the name. Exactly {@code
+   * argc} calls to {@code argument} must follow.
    */
   public Effects command(int databaseIndex, int argc) {
     add(databaseIndex, ~scratchUsed, 0);
@@ -161,8 +165,8 @@ public final class Effects implements AutoCloseable {
   }
 
   /**
-   * Marks this unit's effects as non-atomic, so they are not wrapped in MULTI/EXEC. There must be
-   * at least one.
+   * Propagates the queued commands without wrapping them in MULTI/EXEC. At least one command must
+   * be queued.
    */
   public void apart() {
     assert count() > 0;
@@ -170,9 +174,9 @@ public final class Effects implements AutoCloseable {
   }
 
   /**
-   * Ends the replication stream before the current unit, which will never complete. The unit is
-   * partially applied to the dataset, so nothing may be propagated, saved or acknowledged
-   * afterwards.
+   * Stops all propagation, because the running command or transaction will never complete. Its
+   * writes are only partly applied to the dataset, so nothing may be propagated, saved or
+   * acknowledged afterwards.
    */
   public void seal() {
     sealed = true;
@@ -183,7 +187,7 @@ public final class Effects implements AutoCloseable {
     return sealed;
   }
 
-  /** Writes the unit's effects to {@code sink} in order, and clears them. */
+  /** Writes the queued commands to {@code sink} in order, and clears the queue. */
   public void flushTo(Sink sink) {
     if (count() == 0) {
       return;
@@ -214,7 +218,7 @@ public final class Effects implements AutoCloseable {
     return labeled != null;
   }
 
-  /** Runs {@code work} and labels its effects in {@code sink} as part of a slot migration. */
+  /** Runs {@code work}, and labels the commands that it propagates as part of a slot migration. */
   public void withLabel(MigrationLabel label, Sink sink, Runnable work) {
     // Flush first: inside a client's transaction, the earlier writes must not get the migration
     // label.
@@ -227,7 +231,10 @@ public final class Effects implements AutoCloseable {
     }
   }
 
-  /** Writes independent effects, such as key expirations, to {@code sink} without MULTI/EXEC. */
+  /**
+   * Writes the queued commands to {@code sink} without MULTI/EXEC. Use it for independent commands,
+   * such as key expirations.
+   */
   public void flushEachTo(Sink sink) {
     if (count() == 0) {
       return;

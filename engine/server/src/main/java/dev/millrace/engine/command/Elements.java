@@ -3,7 +3,10 @@ package dev.millrace.engine.command;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.struct.Element;
 
-/** Writes collection elements to replies and effects. Stateless; executor thread only. */
+/**
+ * Writes collection elements to replies and to propagated commands. Stateless; executor thread
+ * only.
+ */
 public final class Elements {
   private Elements() {}
 
@@ -16,7 +19,7 @@ public final class Elements {
     }
   }
 
-  /** Adds an element's text as the next argument of an effect. */
+  /** Adds an element's text as the next argument of a propagated command. */
   public static Effects argument(Effects effect, Element element) {
     return element.isInteger()
         ? effect.argument(element.integer())

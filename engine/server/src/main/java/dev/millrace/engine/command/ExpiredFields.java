@@ -25,7 +25,10 @@ public final class ExpiredFields {
     state = State.BEGUN;
   }
 
-  /** A field that expires outside {@link #begin} and {@link #end} has an event of its own. */
+  /**
+   * Adds an expired field to the event being collected. Outside {@link #begin} and {@link #end},
+   * publishes an event for that field immediately.
+   */
   void add(Call call, Database database, long key, int keyLength, long field, int fieldLength) {
     if (state == State.IDLE) {
       event.begin(call).add(field, fieldLength).publish(call, "hexpired", database, key, keyLength);

@@ -50,7 +50,7 @@ public final class FieldEvent {
     return this;
   }
 
-  /** Publishes the event for the command's first argument. */
+  /** Publishes the event for the key in the command's first argument. */
   public void publish(Call call, String event) {
     publish(call, event, call.database(), call.address(1), call.length(1));
   }

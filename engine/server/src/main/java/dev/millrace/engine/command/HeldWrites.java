@@ -3,8 +3,8 @@ package dev.millrace.engine.command;
 import dev.millrace.engine.protocol.Request;
 
 /**
- * Selects writes that must be delayed briefly while other writes proceed. {@link
- * Pauses#retryWaiting} retries them.
+ * Decides which writes must wait briefly, as during a slot handoff, while other writes proceed.
+ * {@link Pauses#retryWaiting} retries the delayed writes.
  *
  * <p>Runs on: executor thread.
  */
@@ -26,6 +26,6 @@ public interface HeldWrites {
   /** Whether any write might be delayed. Called before every command. */
   boolean any();
 
-  /** Whether this potential write must be delayed. */
+  /** Whether this request must be delayed. Called only for commands that may write. */
   boolean has(Client client, Request request, Command command);
 }

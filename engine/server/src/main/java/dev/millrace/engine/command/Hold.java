@@ -11,6 +11,6 @@ public enum Hold {
   UNREAD_REPLIES,
   /** Waiting for the command's {@link Preparation}. */
   PREPARATION,
-  /** The hold or the block is over, and the client runs again in this round. */
+  /** The wait is over, and the client resumes in this executor loop iteration. */
   RELEASED
 }

@@ -1,23 +1,23 @@
 package dev.millrace.engine.command;
 
 /**
- * One attempt by a blocking command to consume from a key and reply. The handler tries each key in
- * turn. If none succeeds and the client may block, it calls {@link KeyWaiters#await}, which repeats
- * the attempt when a key becomes ready.
+ * One attempt by a blocking command to take data from a key and reply. The handler tries each key
+ * in turn. If no attempt succeeds and the client may block, the handler calls {@link
+ * KeyWaiters#await}. The attempt is then repeated when a key becomes ready.
  *
- * <p>Most commands can use a stateless method reference. A command that needs state from the time
- * it blocked (XREAD's {@code $}) creates its own object.
+ * <p>Most commands can use a stateless method reference. A command that must remember state while
+ * blocked, such as the ID behind XREAD's {@code $}, creates its own object.
  *
  * <p>Runs on: executor thread.
  */
 @FunctionalInterface
 public interface KeyAttempt {
   /**
-   * Tries to run the command on one key. The call carries the blocked client's request, and its
-   * changes are propagated as a separate unit.
+   * Tries to run the blocked client's command on one key. Any changes are propagated separately
+   * from the command that made the key ready.
    *
    * @param argument index of the key in the request
-   * @return false if the key has no data; nothing is then replied or changed, and the client keeps
+   * @return false if the key has no data; there is then no reply or change, and the client keeps
    *     its place in the queue
    * @throws CommandError to unblock the client with that error
    */
@@ -28,7 +28,7 @@ public interface KeyAttempt {
     return false;
   }
 
-  /** Whether a timed attempt should be retried now on all of its keys. */
+  /** For an attempt that {@link #isTimed}, whether it is time to retry on all keys. */
   default boolean becomesDue(long nowMillis) {
     return false;
   }

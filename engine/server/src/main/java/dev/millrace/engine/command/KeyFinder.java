@@ -72,7 +72,7 @@ public final class KeyFinder {
     return keys;
   }
 
-  /** Whether {@link Command#firstKey} is the only key of every call. */
+  /** Whether the command always has exactly one key, at {@link Command#firstKey}. */
   public static boolean hasOneKey(Command command) {
     return command.firstKey() > 0
         && command.firstKey() == command.lastKey()
@@ -81,14 +81,14 @@ public final class KeyFinder {
   }
 
   /**
-   * Visits the index of each key, skipping keys whose count argument is invalid. Allocates only for
-   * commands whose key specs do not locate their keys: SORT, MIGRATE and MILLRACE ONCE.
+   * Visits the argument index of each key. Keys after an invalid numkeys argument are skipped.
+   * Allocates only for SORT, MIGRATE and MILLRACE ONCE, whose keys cannot be found from key specs.
    */
   public static void forEach(Command command, Request request, ObjIntConsumer<Request> visitor) {
     visit(command, request, "not_key", visitor);
   }
 
-  /** As {@link #forEach}, without the keys that the command only reads. */
+  /** Like {@link #forEach}, but skips read-only keys. */
   public static void forEachWritten(
       Command command, Request request, ObjIntConsumer<Request> visitor) {
     visit(command, request, "RO", visitor);
@@ -139,8 +139,8 @@ public final class KeyFinder {
   }
 
   /**
-   * Returns the single key or the keys after KEYS. Skips credentials, because a password could be
-   * "KEYS".
+   * Returns MIGRATE's keys: either the single key argument or the keys after KEYS. Skips
+   * credentials, because a password could be "KEYS".
    */
   private static List<Key> keysOfMigrate(Request request, int at) {
     int first = at + 3;
@@ -184,8 +184,8 @@ public final class KeyFinder {
   }
 
   /**
-   * Emulates the legacy function that Redis falls back to if the key specs reject the key count. It
-   * parses the count like C's {@code atoi}, lists the destination key last, and reports no flags.
+   * Finds keys as Redis's legacy fallback does when numkeys is invalid. The fallback parses numkeys
+   * like C's {@code atoi}, lists the destination key last, and reports no flags.
    */
   private static List<Key> countedLoosely(Request request, int argument, List<Key> before) {
     Matcher number = LEADING_NUMBER.matcher(request.text(argument));

@@ -35,7 +35,10 @@ public record KeySpec(
     UNKNOWN
   }
 
-  /** Keys from {@code first} to {@code last} (negative: from the end), every {@code step}. */
+  /**
+   * Creates a spec with a key at every {@code step}-th argument from {@code first} to {@code last}.
+   * A negative index counts from the end.
+   */
   public static KeySpec range(int first, int last, int step, String... flags) {
     int relativeLast = last >= 0 ? last - first : last;
     return new KeySpec(first, "", 0, Find.RANGE, relativeLast, step, 0, List.of(flags), "");

@@ -31,7 +31,7 @@ public final class KeyWait implements Client.Blocker {
   private long spentNanos;
   private boolean counted;
 
-  /** Head of the list of this wait's nodes in the keys' queues. */
+  /** The head of this client's list of queue nodes, one for each key that it waits on. */
   @Nullable Place first;
 
   KeyWait(
@@ -67,13 +67,13 @@ public final class KeyWait implements Client.Blocker {
     return keys;
   }
 
-  /** Adds the time of one attempt. */
+  /** Adds the run time of one attempt to serve the blocked command. */
   public void spent(long nanos) {
     spentNanos += nanos;
     command.statistics().ended(nanos, false);
   }
 
-  /** Counts the call in INFO commandstats, unless it has been counted. */
+  /** Counts the call in INFO commandstats, at most once. */
   public void countCall() {
     if (!counted) {
       counted = true;
@@ -81,7 +81,7 @@ public final class KeyWait implements Client.Blocker {
     }
   }
 
-  /** Total time spent in attempts so far. */
+  /** The total run time of all attempts to serve the blocked command. */
   public long spentNanos() {
     return spentNanos;
   }

@@ -28,12 +28,14 @@ import java.util.Set;
  * </pre>
  *
  * <p>Commands report changes through {@link Call#keyChanged}, as for WATCH; this costs one
- * comparison if no client is blocked. A key is ready when it holds a type that one of its clients
- * wants. After each unit (a command, an EXEC or a script) the executor serves the keys in the order
- * in which they became ready, and each key's clients in the order in which they blocked. A client
- * whose attempt fails keeps its place. A key that has expired by its turn is deleted. Keys made
- * ready by an attempt join the end of the queue. Each attempt is propagated as a separate unit,
- * after the unit that made the key ready.
+ * comparison if no client is blocked. A key is ready when it holds a value type that a blocked
+ * client wants.
+ *
+ * <p>After each command, EXEC or script, the executor serves the keys in the order in which they
+ * became ready. Each key's clients are served in the order in which they blocked. A client whose
+ * attempt fails keeps its place. A key that has expired in the meantime is deleted. Keys made ready
+ * by an attempt join the end of the queue. Each attempt is propagated separately, after the command
+ * that made the key ready.
  *
  * <p>Timeouts, CLIENT UNBLOCK and disconnects are handled by {@link Clients}.
  *
@@ -41,14 +43,14 @@ import java.util.Set;
  */
 public final class KeyWaiters implements AutoCloseable {
   /**
-   * Wakes the waiter on every change, including deletion. XREADGROUP uses it to return an error
-   * when the stream is deleted.
+   * A type mask that wakes the client on every change to the key, including deletion. XREADGROUP
+   * uses it to return an error when the stream is deleted.
    */
   public static final int ANYTHING = -1;
 
   private static final int ABSENT = 1 << 31;
 
-  /** Runs one attempt as a separate unit. */
+  /** Retries a blocked client's command, and propagates its changes separately. */
   @FunctionalInterface
   public interface Server {
     /**
@@ -183,7 +185,10 @@ public final class KeyWaiters implements AutoCloseable {
     return count[0];
   }
 
-  /** {@link WaitedKey#wanted} also includes what clients wanted that have left the queue. */
+  /**
+   * Whether a client waits for any change to this key. The queue must be scanned, because {@link
+   * WaitedKey#wanted} keeps the bits of clients that have left.
+   */
   private static boolean hasWaiterForAnything(WaitedKey key) {
     Place place = key.wanted == ANYTHING ? key.first : null;
     while (place != null && place.wait.wanted != ANYTHING) {
@@ -192,7 +197,7 @@ public final class KeyWaiters implements AutoCloseable {
     return place != null;
   }
 
-  /** Marks keys as ready if a timed wait on them is due. */
+  /** Rechecks the keys of clients whose time-based retry is due ({@link KeyAttempt#becomesDue}). */
   public void tick(long nowMillis) {
     if (timed.isEmpty()) {
       return;
@@ -241,7 +246,7 @@ public final class KeyWaiters implements AutoCloseable {
     }
   }
 
-  /** Removes a wait from all queues. */
+  /** Removes a blocked client from the queues of all its keys. */
   void forget(KeyWait wait) {
     if (wait.attempt.isTimed()) {
       timed.remove(wait);

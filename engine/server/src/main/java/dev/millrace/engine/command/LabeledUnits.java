@@ -5,8 +5,9 @@ import dev.millrace.engine.memory.Region;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Frames consecutive units of database 0 with a {@link MigrationLabel}. Single commands share one
- * frame, so that the label costs an import a few bytes per batch. A transaction gets its own.
+ * Wraps slot migration writes to database 0 in MULTI/EXEC blocks that carry a {@link
+ * MigrationLabel}. Consecutive single commands share one block, so the label adds only a few bytes
+ * per batch. Each transaction gets its own block.
  *
  * <p>Owned by: executor thread.
  */
@@ -23,7 +24,7 @@ final class LabeledUnits implements AutoCloseable {
     this.sink = sink;
   }
 
-  /** Opens a labelled frame for the unit's effects, if needed. */
+  /** Opens a labelled MULTI block for the next command or transaction, if needed. */
   void beginUnit(boolean isTransaction) {
     if (isTransaction) {
       endFrame();
@@ -36,7 +37,7 @@ final class LabeledUnits implements AutoCloseable {
     }
   }
 
-  /** Closes the frame if the unit was a transaction. */
+  /** Closes the MULTI block after a transaction. After a single command, the block stays open. */
   void endUnit(boolean isTransaction) {
     if (isTransaction) {
       endFrame();

@@ -1,8 +1,8 @@
 package dev.millrace.engine.command;
 
 /**
- * Applies the changes that Redis made after 7.0 to the metadata of existing commands. Cluster
- * clients use the tips for routing.
+ * Applies the changes that Redis made after 7.0 to the metadata of existing commands. These include
+ * the command tips, which cluster clients use for routing.
  *
  * <p>Two changes are omitted because they would reject calls that 7.0 accepts: WAIT in the ACL
  * category {@code blocking}, and {@code denyoom} on SUBSCRIBE.

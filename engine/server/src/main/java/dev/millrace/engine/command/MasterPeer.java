@@ -1,7 +1,7 @@
 package dev.millrace.engine.command;
 
 /**
- * The connection to this server's master, which CLIENT shows among the clients while it is up.
+ * The link to this server's master. While the link is up, CLIENT LIST shows it as a client.
  *
  * <p>Owned by: executor thread.
  */

@@ -7,10 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a MIGRATE is sending. Commands that could use them wait until it has ended, which
- * makes MIGRATE atomic without blocking the executor. One MIGRATE runs at a time.
+ * Locks the keys that a MIGRATE is sending. Commands that might access these keys wait until the
+ * MIGRATE ends. This makes MIGRATE atomic without blocking the executor. One MIGRATE runs at a
+ * time.
  *
- * <p>Keys are compared by hash and in every database: a false match only delays a command.
+ * <p>Keys are compared by hash only, ignoring the database, because a false match merely delays a
+ * command.
  *
  * <p>Owned by: executor thread.
  */
@@ -75,7 +77,7 @@ public final class MigratingKeys {
       return false;
     }
     Command judged = command.judged(request);
-    // A script may write to keys that it has not declared, and FLUSHALL names none.
+    // A script may write to undeclared keys, and FLUSHALL writes without naming any key.
     boolean mayWriteAnyKey =
         command.has(CommandFlag.NO_MANDATORY_KEYS)
             ? judged.isWrite() || !judged.has(CommandFlag.READONLY)
@@ -93,7 +95,7 @@ public final class MigratingKeys {
     try {
       keys = KeyFinder.find(command, request, 0);
     } catch (CommandError malformed) {
-      // The command is going to fail for the same reason.
+      // The arguments are malformed, so the command will fail anyway.
       return false;
     }
     return keys.stream().anyMatch(key -> isLocked(request, key.argument()));

@@ -16,13 +16,14 @@ import org.jspecify.annotations.Nullable;
  *   EXEC
  * </pre>
  *
- * <p>Every replica ignores the PING. The MULTI ensures that a crash, failover or segment boundary
- * cannot separate a label from its writes or extend it to client writes.
+ * <p>Every replica ignores the PING. MULTI/EXEC keeps the label and its writes together across a
+ * crash, failover or segment boundary. It also prevents the label from covering later client
+ * writes.
  */
 public enum MigrationLabel {
   /** The writes copy keys from another shard. */
   IN("in"),
-  /** The writes delete keys that another shard has. */
+  /** The writes delete local keys that are now stored on another shard. */
   OUT("out");
 
   private static final List<MigrationLabel> ALL = List.of(values());
@@ -62,7 +63,10 @@ public enum MigrationLabel {
     return null;
   }
 
-  /** Whether the PING marks the labelled writes as an actual transaction. */
+  /**
+   * Whether the PING's label says that the writes are one real transaction, rather than a batch of
+   * single commands.
+   */
   public boolean isOfTransaction(Request ping) {
     return ping.is(1, transaction);
   }

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether a command must wait before it runs, and tracks the waiting clients.
  *
- * <p>{@code CLIENT PAUSE} and the {@link Holder}s <em>pause the server</em>: the dataset must not
- * change, so expiry, eviction and replication from a master stop too. Disk backpressure, a slot
- * handoff and {@code MIGRATE} only delay some commands, for a bounded time.
+ * <p>{@code CLIENT PAUSE}, a failover or a shutdown (see {@link Holder}) <em>pauses the
+ * server</em>. The dataset must then not change, so expiry, eviction and replication from a master
+ * stop too. In contrast, disk backpressure, a slot handoff and {@code MIGRATE} only delay some
+ * commands, for a bounded time.
  *
  * <p>Owned by: executor thread.
  */
@@ -31,7 +32,8 @@ public final class Pauses {
   }
 
   /**
-   * A subsystem that pauses all writes until it releases them. CLIENT UNPAUSE does not override it.
+   * A subsystem that can pause all writes. Only that subsystem can end its pause; CLIENT UNPAUSE
+   * cannot.
    */
   public enum Holder {
     FAILOVER,
@@ -42,11 +44,11 @@ public final class Pauses {
   /** The commands delayed by disk backpressure. Each level includes the previous ones. */
   public enum Held {
     NOTHING,
-    /** Commands that may modify the dataset, to limit how much a crash can lose. */
+    /** Delays commands that may modify the dataset, to limit how much a crash can lose. */
     DATA_WRITES,
     /**
-     * All commands that may append to the replication stream, including PUBLISH, because there is
-     * no space left.
+     * Delays all commands that may append to the replication stream, including PUBLISH. Used when
+     * no space is left.
      */
     ALL_WRITES;
 
@@ -91,8 +93,8 @@ public final class Pauses {
 
   /** Why this request has to wait now; called before every command. */
   public Reason of(Client client, Request request, @Nullable Command command, long nowMillis) {
-    // End an elapsed pause first. A pause only hides expired keys, so a write would reach replicas
-    // without the preceding DEL.
+    // End a timed-out pause first. During a pause, expired keys are hidden but not deleted. A write
+    // to such a key would reach replicas without the DEL that must precede it.
     expire(nowMillis);
     boolean mayWait = migratingKeys.any() || isSet() || forDisk != Held.NOTHING || handoffs.any();
     return mayWait && command != null ? examine(client, request, command, nowMillis) : Reason.NONE;
@@ -146,7 +148,10 @@ public final class Pauses {
     return holdsWrites() || untilMillis > nowMillis;
   }
 
-  /** Whether a failover or a shutdown has paused writes, so that the stream must not grow. */
+  /**
+   * Whether a failover or a shutdown has paused writes. The replication stream must not grow during
+   * such a pause.
+   */
   public boolean holdsWrites() {
     return !holders.isEmpty();
   }
@@ -161,7 +166,7 @@ public final class Pauses {
     return forDisk;
   }
 
-  /** Sets the {@link #forDisk} level. Lowering it retries the waiting clients. */
+  /** Sets which commands wait for the disk. Relaxing the level retries the waiting clients. */
   public void forDisk(Held next) {
     boolean isLess = next.compareTo(forDisk) < 0;
     forDisk = next;
@@ -192,7 +197,7 @@ public final class Pauses {
     }
   }
 
-  /** Pauses all writes for this holder, or releases them. */
+  /** Starts or ends a write pause on behalf of the given subsystem. */
   public void holdWrites(Holder holder, boolean held) {
     if (held) {
       holders.add(holder);

@@ -4,11 +4,11 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.List;
 
 /**
- * A Redis module whose commands a plugin implements, as clients find it in {@code HELLO}, {@code
- * MODULE LIST} and {@code INFO modules}.
+ * Describes a Redis module that a plugin emulates. Clients see it in {@code HELLO}, {@code MODULE
+ * LIST} and {@code INFO modules}.
  *
  * @param version major × 10000 + minor × 100 + patch
- * @param group the group of its commands, and their ACL category
+ * @param group the group of the module's commands, which is also their ACL category
  */
 public record RedisModuleName(String name, int version, String group) {
   /** Writes the module list for {@code HELLO} and {@code MODULE LIST}. */

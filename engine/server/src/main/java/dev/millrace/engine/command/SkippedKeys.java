@@ -4,9 +4,12 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.SkippedData;
 
 /**
- * Keeps the dataset equal to the master's, except for skipped keys ({@link SkippedData}). A master
- * propagates only successful commands, so if a key that such a command requires is missing, it must
- * have been skipped. This needs no list of skipped keys, and so also works after a restart.
+ * Rejects replicated commands that mix a stored key with one that was skipped as unsupported
+ * ({@link SkippedData}). This keeps the stored keys equal to the master's.
+ *
+ * <p>A master propagates only successful commands. If a key that such a command needs is missing
+ * here, the key must have been skipped. The check therefore needs no list of skipped keys, and also
+ * works after a restart.
  */
 public final class SkippedKeys {
   private static final CommandError MIXED =
@@ -15,14 +18,17 @@ public final class SkippedKeys {
 
   private SkippedKeys() {}
 
-  /** Whether the command comes from a master or an AOF, and may name skipped keys. */
+  /**
+   * Whether the command may refer to keys that were skipped as unsupported. Only commands from a
+   * master or an AOF can.
+   */
   public static boolean mayBeNamedBy(Call call) {
     return call.keyspace().skipped().isAllowed() && call.client().isMasterOrInternal();
   }
 
   /**
-   * Called when a skipped value is written to a key argument. Fails if that would overwrite an
-   * existing key.
+   * Called when a command would store a skipped (unsupported) value under a key. Throws if that key
+   * already exists.
    */
   public static void refuseOverwrite(Call call, Database target, int key) {
     if (mayBeNamedBy(call)
@@ -31,7 +37,10 @@ public final class SkippedKeys {
     }
   }
 
-  /** Called when a write with XX does not find its key. Fails if the key may have been skipped. */
+  /**
+   * Called when a write with the XX option does not find its key. Throws if the key may have been
+   * skipped as unsupported.
+   */
   public static void refuseMissing(Call call) {
     if (mayBeNamedBy(call)) {
       throw MIXED;

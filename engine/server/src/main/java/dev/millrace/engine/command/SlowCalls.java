@@ -29,7 +29,7 @@ public final class SlowCalls {
     return totalNanos / 1e6;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the counters, for CONFIG RESETSTAT. */
   public void reset() {
     count = 0;
     longestNanos = 0;

@@ -3,8 +3,8 @@ package dev.millrace.engine.command;
 /** Internal command properties, in addition to the flags that Redis exposes. */
 public enum Trait {
   /**
-   * May run during a full sync that has not yet touched the old dataset, and aborts that sync.
-   * Otherwise a hung master would prevent its replica's promotion.
+   * The command changes the server's role. It may abort a full sync, provided that the old dataset
+   * is still intact. Otherwise a hung master would prevent the promotion of its replica.
    */
   CHANGES_ROLE,
   /** Runs the commands queued by MULTI. */
@@ -28,14 +28,17 @@ public enum Trait {
   /** Available in Sentinel mode, but not listed by COMMAND there. */
   UNSHOWN_BY_SENTINEL,
 
-  /** Relevant only to current subscribers, so it is skipped when the AOF is loaded. */
+  /**
+   * The command matters only to current Pub/Sub subscribers, so it is skipped when the AOF is
+   * loaded.
+   */
   HEARD_ONCE,
 
   /** Used as a health check, so its reply reflects the server's health. */
   TELLS_HEALTH,
   /**
-   * A non-keyword argument, such as an operation name or a payload, may require an unsupported
-   * feature.
+   * Whether the command is supported can depend on an ordinary argument, such as BITOP's operation
+   * or a payload.
    */
   OPTION_IN_ARGUMENT,
   /** Allocates memory according to a numeric argument, even on an empty dataset. */

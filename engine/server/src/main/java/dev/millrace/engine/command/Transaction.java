@@ -27,7 +27,7 @@ public final class Transaction {
     return open;
   }
 
-  /** MULTI. */
+  /** Starts a transaction (MULTI). */
   public void open() {
     this.open = true;
     this.aborted = false;
@@ -72,8 +72,9 @@ public final class Transaction {
   }
 
   /**
-   * One queued command for each distinct set of admission flags. EXEC rechecks them, because the
-   * server state may have changed since they were queued.
+   * Returns one representative of each group of queued commands that the server would reject alike
+   * ({@link Command#isRefusedLike}). EXEC rechecks these, because the server state may have changed
+   * since queuing.
    */
   public List<Command> kinds() {
     return kinds;

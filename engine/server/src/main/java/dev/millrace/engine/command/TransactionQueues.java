@@ -4,20 +4,26 @@ import dev.millrace.engine.protocol.RequestBuffer;
 import java.util.ArrayDeque;
 
 /**
- * The buffers in which transactions queue their commands. They are reused, because mapping one
- * takes longer than most transactions do.
+ * A pool of the buffers in which transactions queue their commands. Buffers are reused, because
+ * mapping a new one takes longer than most transactions do.
  *
- * <p>Owned by: the thread that dispatches.
+ * <p>Owned by: the dispatcher's thread.
  */
 public final class TransactionQueues implements AutoCloseable {
   private static final int INITIAL_BYTES = 4096;
 
-  /** The next transaction is charged for all of its buffer, so a large one is not reused. */
+  /**
+   * Buffers above this size are not reused, because the next client would be charged for the whole
+   * buffer.
+   */
   private static final int SPARE_BYTES_MAX = 64 * 1024;
 
   private static final int SPARES_MAX = 64;
 
-  /** A buffer never shrinks its index of commands on the heap. */
+  /**
+   * Buffers that held more commands than this are not reused, because their on-heap command index
+   * never shrinks.
+   */
   private static final int COMMANDS_MAX = 1024;
 
   private final ArrayDeque<RequestBuffer> spares = new ArrayDeque<>();
@@ -29,8 +35,9 @@ public final class TransactionQueues implements AutoCloseable {
   }
 
   /**
-   * The memory that counts as a client's. The room in a large buffer has never been touched, and
-   * depends on the size that a reused buffer began with.
+   * Returns how much of a buffer counts toward the client's memory. Free space in a large buffer is
+   * excluded. That space has never been touched, and its size depends on which pooled buffer the
+   * client got.
    */
   static long chargeFor(RequestBuffer queue) {
     long used = queue.memoryBytes() - (queue.capacity() - queue.filled());

@@ -4,7 +4,7 @@ import dev.millrace.engine.protocol.Request;
 
 /** The user that a client runs as. Owned by: executor thread. */
 public interface User {
-  /** The server itself, which may do everything. */
+  /** The superuser for the server's own commands, with no restrictions. */
   User UNRESTRICTED =
       new User() {
         @Override
@@ -33,8 +33,9 @@ public interface User {
   }
 
   /**
-   * Whether the user may run this call on a view that exposes every key. That needs read permission
-   * on all keys, or a read pattern that is literally the view's name.
+   * Whether the user may run this call on a view: a virtual key, such as the change stream, that
+   * exposes data of all keys. The user needs read permission on all keys, or on the view's exact
+   * name.
    *
    * @param view the argument that names the view
    */

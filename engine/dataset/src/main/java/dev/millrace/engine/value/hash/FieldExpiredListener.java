@@ -9,7 +9,8 @@ import dev.millrace.engine.keyspace.Database;
 @FunctionalInterface
 public interface FieldExpiredListener {
   /**
-   * The field's bytes stay valid until the sweep ends; outside a sweep they are a command argument.
+   * Reports one expired field. During active expiry, the field name stays valid until {@link
+   * #sweepEnds}. Otherwise the name points into an argument of the current command.
    */
   void expired(
       Database database, long keyAddress, int keyLength, long fieldAddress, int fieldLength);

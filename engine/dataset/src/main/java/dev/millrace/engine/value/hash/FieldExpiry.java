@@ -10,8 +10,8 @@ import dev.millrace.engine.value.ItemTable;
 import java.util.Arrays;
 
 /**
- * Per-field expiry for table-encoded hashes, with lazy and active deletion. This state follows the
- * table's in the inline value:
+ * Per-field expiry for hashtable-encoded hashes, with lazy and active deletion. The expiry state is
+ * stored in the entry's inline value, after the table state:
  *
  * <pre>
  *   56                     64                      72                     80
@@ -19,9 +19,9 @@ import java.util.Arrays;
  *   | next field expiry    | in the current scan   | active expiry        | with a TTL       |
  * </pre>
  *
- * <p>Expired fields are never visible. If the expiry mode deletes keys on access, a command also
- * deletes the expired fields that it names, and the deletion is propagated before the command's own
- * effect.
+ * <p>Expired fields are never visible. If expired keys are deleted on access (as on a master), a
+ * command also deletes the expired fields that it accesses. That deletion is propagated before the
+ * command itself.
  *
  * <p>Owned by: executor thread.
  */
@@ -106,7 +106,10 @@ final class FieldExpiry {
     Memory.putLong(Entry.inlineAddress(entry) + offset, value);
   }
 
-  /** Records a field's new expiry; {@code more} is 1 if it had none before. */
+  /**
+   * Records a field's new expiry time. {@code more} is 1 if the field had no expiry before,
+   * otherwise 0.
+   */
   static void set(long entry, long at, int more) {
     put(entry, NEXT, Math.min(at, next(entry)));
     long passed = Memory.getLong(Entry.inlineAddress(entry) + PASSED);
@@ -119,7 +122,7 @@ final class FieldExpiry {
     put(entry, COUNT, count(entry) - 1);
   }
 
-  /** The number of unexpired fields; the table must be open. */
+  /** Counts the unexpired fields. Call {@link ItemTable#open} first. */
   long shownLength() {
     shown = 0;
     table.dict.forEach(countShown);
@@ -131,8 +134,8 @@ final class FieldExpiry {
   }
 
   /**
-   * Lazily deletes an expired field, if the expiry mode allows it. The table must be open, and
-   * stored afterwards.
+   * Deletes an expired field on access, if the expiry mode allows it. Call {@link ItemTable#open}
+   * before and {@link ItemTable#store} afterwards.
    *
    * @return whether the field was deleted
    */

@@ -6,7 +6,7 @@ import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.Element;
 
 /**
- * A field of a large hash with its value, as one block:
+ * Layout of one field-value pair of a large hash, stored in its own off-heap block:
  *
  * <pre>
  *   0       1                       3 or 9

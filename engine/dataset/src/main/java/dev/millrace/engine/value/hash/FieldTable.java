@@ -61,7 +61,8 @@ final class FieldTable {
   }
 
   /**
-   * Finds a field in the open table. If it has expired and may be deleted, does so and returns 0.
+   * Looks up a field in the current table. If the field has expired and deletion is allowed,
+   * deletes the field and returns 0.
    */
   private long findOrExpire(
       Database database, long entry, long fieldAddress, int fieldLength, long fieldHash) {
@@ -138,7 +139,7 @@ final class FieldTable {
     return dropUnusedExpiryState(database, current, hash);
   }
 
-  /** A copy of an item with another expiry. */
+  /** Copies a field-value item, giving the copy this expiry time. */
   private long twin(long item, long expireAt) {
     return FieldItem.create(
         memory,

@@ -7,7 +7,7 @@ import dev.millrace.engine.value.ByteRun;
 import dev.millrace.engine.value.ValueFormatException;
 
 /**
- * Builds a hash during loading. Closing it before finish() deletes the partial hash.
+ * Builds a hash during loading. Calling close() without finish() deletes the partial hash.
  *
  * <p>Owned by: executor thread.
  */

@@ -17,10 +17,13 @@ import dev.millrace.engine.value.set.MemberSet;
 import java.io.IOException;
 
 /**
- * The RDB encodings of hashes. Writes plain field-value pairs (4) for a large hash, the raw
- * listpack (16) for a small one, and Redis 7.4's format (24) for a hash with field TTLs. Also reads
- * the legacy zipmap (9) and ziplist (13), the listpack with TTLs (25), the 7.4 release candidate
- * formats (22, 23), Valkey's format with TTLs, and templated hashes ({@link HashTemplateRdb}).
+ * RDB serialization of hashes; the numbers below are RDB types. Writes plain field-value pairs (4)
+ * for a large hash, the raw listpack (16) for a small one, and Redis 7.4's format (24) for a hash
+ * with field TTLs.
+ *
+ * <p>Also reads the legacy zipmap (9) and ziplist (13), the listpack with TTLs (25), the 7.4
+ * release candidate formats (22, 23), Valkey's format with TTLs, and templated hashes ({@link
+ * HashTemplateRdb}).
  *
  * <p>Owned by: executor thread.
  */
@@ -34,7 +37,10 @@ final class HashRdb {
   private static final int WITH_EXPIRIES_EARLY = 22;
   private static final int LISTPACK_WITH_EXPIRIES_EARLY = 23;
 
-  /** Valkey's 22: see {@code RdbFormat.TYPE_OF_VALKEY}. */
+  /**
+   * Valkey's RDB type 22, offset by {@code RdbFormat.TYPE_OF_VALKEY} to distinguish it from Redis's
+   * type 22.
+   */
   private static final int WITH_EXPIRIES_OF_VALKEY = 0x100 + 22;
 
   private final HashType type;
@@ -102,7 +108,10 @@ final class HashRdb {
     to.string(FieldItem.valueAddress(item), FieldItem.valueLength(item));
   }
 
-  /** Incrementally saves a large hash in the format of {@link #save}, with fields in walk order. */
+  /**
+   * Starts saving a large hash incrementally, in the format of {@link #save}. Fields are written in
+   * the order in which they are visited.
+   */
   Walk startSaving(long entry, ValueSink to) {
     if (Entry.hasExpiringFields(entry)) {
       long base = beginWithExpiries(entry, to);
@@ -136,7 +145,8 @@ final class HashRdb {
         case PLAIN -> plain(from, loading);
         case ZIPMAP -> zipmap(from, loading);
         case ZIPLIST -> ziplist(from, loading);
-        // Expiries are stored as (time - earliest + 1); the release candidates used absolute times.
+        // Each expiry is stored as (time - earliest expiry + 1). The Redis 7.4 release candidates
+        // stored absolute times.
         case WITH_EXPIRIES -> withExpiries(from, from.eightBytes() - 1, loading);
         case WITH_EXPIRIES_EARLY -> withExpiries(from, 0, loading);
         case WITH_EXPIRIES_OF_VALKEY -> withExpiriesOfValkey(from, loading);

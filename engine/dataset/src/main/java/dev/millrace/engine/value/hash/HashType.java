@@ -346,7 +346,8 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Converts a hash with too many fields. As in Redis, an overwrite also applies a lowered limit.
+   * Converts a listpack with too many fields to a hash table. As in Redis, this also runs after an
+   * overwrite, because the limit may have been lowered.
    */
   private long convertIfLong(Database database, long entry, long hash) {
     return length(entry) > settings.hashMaxListpackEntries()
@@ -392,9 +393,11 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Lazily deletes an expired field if the expiry mode allows it, and the key if the hash becomes
-   * empty. A write calls this first for each field it depends on, so that replicas and the AOF get
-   * the deletion first and apply the write to the same state.
+   * Deletes the field if it has expired and the expiry mode allows deletion. Also deletes the key
+   * if the hash becomes empty.
+   *
+   * <p>A write command first calls this for each field that it depends on. Replicas and the AOF
+   * then receive the deletion before the write, and apply the write to the same state.
    *
    * @return the entry, or 0 if the key was deleted
    */
@@ -471,7 +474,8 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Creates a hash from a listpack under an absent key, converting it if it has too many fields.
+   * Stores a listpack as a hash under a new key. Converts to a hash table if there are too many
+   * fields.
    */
   long adopt(Database database, long keyAddress, int keyLength, long hash, long lp, long expireAt) {
     long entry =
@@ -509,7 +513,10 @@ public final class HashType extends PackedOrTable {
     return later && isWithinListpackLimits(entry) ? "listpackex" : "hashtable";
   }
 
-  /** Whether Redis would report listpackex. Here a hash with field TTLs is always a table. */
+  /**
+   * Whether Redis would report the encoding listpackex for this hash. Millrace itself always stores
+   * a hash with field TTLs as a hash table.
+   */
   private boolean isWithinListpackLimits(long entry) {
     if (length(entry) > settings.hashMaxListpackEntries()) {
       return false;

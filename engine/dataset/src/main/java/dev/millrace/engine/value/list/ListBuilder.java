@@ -10,8 +10,8 @@ import dev.millrace.engine.struct.Quicklist;
 import dev.millrace.engine.value.EncodingLimits;
 
 /**
- * Builds a list outside the keyspace and then stores it, so its elements may come from the value
- * that it replaces.
+ * Builds a list outside the keyspace, and then stores it under a key. The elements can therefore
+ * come from that key's old value.
  *
  * <p>Owned by: executor thread.
  */

@@ -34,7 +34,7 @@ public final class ListType implements StoredType, ValueLoader {
   /** Encoding: one listpack, inside the entry. */
   public static final int PACKED = 0;
 
-  /** Encoding: the state of a quicklist. */
+  /** Encoding: a quicklist, whose state is stored in the entry. */
   public static final int QUICKLIST = 1;
 
   /** The maximum size of an inline listpack. A quicklist converts back at half this size. */
@@ -50,7 +50,8 @@ public final class ListType implements StoredType, ValueLoader {
   private final QuicklistWalks walks = new QuicklistWalks();
   private final Quicklist list;
 
-  // A separate flyweight for keyspace callbacks, which can run while a command modifies a list.
+  // A second quicklist view, for callbacks from the keyspace. These can run while a command is
+  // using the first view.
   private final Quicklist background;
 
   private final ListBuilder builder;
@@ -214,7 +215,10 @@ public final class ListType implements StoredType, ValueLoader {
     return moved;
   }
 
-  /** Loads the list after announcing the change, which may start a walk over it. */
+  /**
+   * Loads the quicklist for modification. The database is notified first, because the notification
+   * may make a snapshot start saving this list.
+   */
   private long use(Database database, long entry, long hash) {
     database.aboutToChange(hash);
     list.load(Entry.inlineAddress(entry));
@@ -232,9 +236,9 @@ public final class ListType implements StoredType, ValueLoader {
   // Modification
 
   /**
-   * LSET.
+   * Implements LSET.
    *
-   * @return the entry, or 0 when there is no such index and nothing has changed
+   * @return the entry, or 0 if the index is out of range and nothing has changed
    */
   public long set(Database database, long entry, long hash, long index, long address, int length) {
     seek(entry, index, cursor);
@@ -408,7 +412,10 @@ public final class ListType implements StoredType, ValueLoader {
     return database.resizeInline(entry, hash, Listpack.bytes(lp));
   }
 
-  /** Stores the modified quicklist, deleting it if empty or inlining it if small. */
+  /**
+   * Writes the modified quicklist back to its entry. An empty list is deleted, and a small one
+   * becomes an inline listpack.
+   */
   private long settle(Database database, long entry, long hash) {
     if (list.hasDetached()) {
       release(database);
@@ -455,7 +462,10 @@ public final class ListType implements StoredType, ValueLoader {
         : "quicklist";
   }
 
-  /** Whether the list is one listpack within the node limits; one element can exceed them. */
+  /**
+   * Whether the list is a single listpack within the node size limits. A list with one large
+   * element can exceed those limits.
+   */
   private boolean fitsOneNode(long entry) {
     if (isPacked(entry)) {
       return true;

@@ -56,7 +56,10 @@ final class SetRdb {
         });
   }
 
-  /** Starts saving a large set incrementally, in the format of {@link #save} and in walk order. */
+  /**
+   * Starts saving a large set incrementally, in the format of {@link #save}. Members are written in
+   * the order in which they are visited.
+   */
   Walk startSaving(long entry, ValueSink to) {
     to.type(PLAIN);
     to.length(type.size(entry));

@@ -170,8 +170,8 @@ public final class SetType extends PackedOrTable {
   }
 
   /**
-   * Runs one scan step. A full scan visits every member that is present for its whole duration at
-   * least once. A small set is scanned in a single step.
+   * Runs one SSCAN step. A member that is present for the whole scan is visited at least once. A
+   * small set is scanned in a single step.
    *
    * @return the next cursor, 0 at the end
    */
@@ -204,9 +204,7 @@ public final class SetType extends PackedOrTable {
     }
   }
 
-  /**
-   * Visits {@code count} distinct random members, or all members if the set has no more than that.
-   */
+  /** Visits {@code count} distinct random members, or all members if there are fewer. */
   public void sample(long entry, long count, MemberVisitor to) {
     long size = size(entry);
     if (count >= size) {
@@ -416,8 +414,7 @@ public final class SetType extends PackedOrTable {
   }
 
   /**
-   * Moves the members of {@code from}, which must not be empty, to a key, replacing any existing
-   * value.
+   * Stores a non-empty temporary set under a key, replacing any existing value.
    *
    * @return the entry
    */
@@ -451,8 +448,8 @@ public final class SetType extends PackedOrTable {
   // Conversions
 
   /**
-   * Converts an intset to a listpack, or to a table if a listpack could not also hold a member of
-   * the given length.
+   * Converts an intset to a listpack. Converts to a hash table instead if one more member of the
+   * given length would exceed the listpack limits.
    */
   private long convertIntset(Database database, long entry, long hash, int memberLength) {
     long set = Packed.address(entry);

@@ -72,7 +72,7 @@ public final class MemberPlace implements Tree.Target {
     return order == 0 ? whenEqual : order;
   }
 
-  /** Compares the text of an element with bytes, as memcmp does. */
+  /** Compares an element's string form with a byte range, like memcmp. */
   static int compare(Element element, long otherAddress, int otherLength) {
     if (!element.isInteger()) {
       return Memory.compare(element.address(), element.length(), otherAddress, otherLength);

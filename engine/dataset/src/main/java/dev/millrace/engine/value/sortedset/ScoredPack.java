@@ -64,9 +64,10 @@ final class ScoredPack {
     return parser.value();
   }
 
-  /** Number of members with a lower score (or the same, when {@code after}). */
+  /** Counts the members with a lower score. If {@code after} is true, equal scores count too. */
   long countBelow(long lp, double score, boolean after) {
-    // Gallops and then bisects, because parsing a score costs far more than skipping it.
+    // Use exponential search, then binary search, because parsing a score costs far more than
+    // skipping it.
     int low = 0;
     int high = size(lp);
     int lowPos = Listpack.first(lp);
@@ -87,7 +88,10 @@ final class ScoredPack {
     return low;
   }
 
-  /** Counts the members before a bound. The first {@code from} members are known to precede it. */
+  /**
+   * Counts the members before a lexicographic bound. The first {@code from} members are already
+   * known to precede the bound.
+   */
   long countBefore(long lp, MemberPlace place, long from) {
     long rank = from;
     for (int pos = at(lp, from); pos != 0; pos = next(lp, pos)) {

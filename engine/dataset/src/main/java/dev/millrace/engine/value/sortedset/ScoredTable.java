@@ -71,7 +71,7 @@ final class ScoredTable {
     tree.store(Entry.inlineAddress(entry) + TREE);
   }
 
-  /** The item of a member, or 0. */
+  /** Returns the address of the member's {@link ScoredItem}, or 0 if the member is absent. */
   long find(long address, int length) {
     return items.find(address, length);
   }
@@ -81,7 +81,9 @@ final class ScoredTable {
     insert(ScoredItem.create(memory, score, address, length), Memory.hash(address, length));
   }
 
-  /** Adds a new item, whose member is absent; if that fails, the item is freed. */
+  /**
+   * Inserts an item for a member that is not in the set yet. Frees the item if the insertion fails.
+   */
   void insert(long item, long itemHash) {
     long prefix = ScoredItem.prefix(ScoredItem.score(item));
     boolean ordered = false;
@@ -103,7 +105,10 @@ final class ScoredTable {
     items.insert(last, Memory.hash(address, length));
   }
 
-  /** Adds an element of another value to the dict only. */
+  /**
+   * Adds a member copied from another collection to the dict only; {@link #order} adds it to the
+   * tree later.
+   */
   void insertUnordered(double score, Element member) {
     last = ScoredItem.create(memory, score, member);
     items.insert(last, ScoredItem.KEYS.hash(last));
@@ -170,7 +175,10 @@ final class ScoredTable {
     return tree.memoryBytes();
   }
 
-  /** Frees about {@code effort} nodes of an unreachable tree; returns false if none were left. */
+  /**
+   * Frees about {@code effort} tree nodes of a deleted sorted set. Returns false if the tree was
+   * already freed.
+   */
   boolean freeSomeOfTree(long entry, int effort) {
     long state = Entry.inlineAddress(entry) + TREE;
     if (Memory.getLong(state) == 0) {
@@ -183,9 +191,9 @@ final class ScoredTable {
   }
 
   /**
-   * Runs one compaction step on the entry's table; returns whether more steps are needed. Items are
-   * moved while traversing the tree, because the remaining lookup is faster in the dict than in the
-   * tree.
+   * Runs one defragmentation step, and returns whether more steps are needed. A moved item must be
+   * updated in both the tree and the dict. This method traverses the tree and looks items up in the
+   * dict, because dict lookups are faster.
    */
   boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
     open(entry);

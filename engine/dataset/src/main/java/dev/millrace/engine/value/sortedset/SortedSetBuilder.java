@@ -7,11 +7,11 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * Accumulates scored members in any order, either to store them as a sorted set or to read them in
- * order and discard them. Used for loading and for the results of ZUNION and related commands.
+ * Collects members and scores in any order. The result can be stored as a sorted set, or read in
+ * order and discarded. Used for loading and for the results of ZUNION and related commands.
  *
  * <p>Call {@link #begin}; then {@link #find}, {@link #add} and {@link #changeScore}; then {@link
- * #order}. Finish with {@link #store} or {@link #discard}, or memory leaks.
+ * #order}. Always finish with {@link #store} or {@link #discard}, to avoid leaking memory.
  *
  * <p>Owned by: executor thread.
  */
@@ -44,12 +44,15 @@ public final class SortedSetBuilder {
     return table.dict.size();
   }
 
-  /** Returns the member's handle, valid until the build ends, or 0 if it was not added. */
+  /**
+   * Returns the member's handle, or 0 if the member is absent. The handle is valid until the build
+   * ends.
+   */
   public long find(long address, int length) {
     return table.find(address, length);
   }
 
-  /** As {@link #find(long, int)}, for an element of another value. */
+  /** Like {@link #find(long, int)}, for a member read from another collection. */
   public long find(Element member) {
     if (!member.isInteger()) {
       return table.find(member.address(), member.length());
@@ -95,8 +98,8 @@ public final class SortedSetBuilder {
   }
 
   /**
-   * Adds a new member, emulating insertion into a growing sorted set: while the set would still fit
-   * in a listpack, a score of -0 is stored as 0.
+   * Adds a new member with the same result as inserting it into a stored sorted set. That is, a
+   * score of -0 becomes 0 as long as the set would fit in a listpack.
    *
    * @param expected the final number of members, or 0 if unknown
    */

@@ -37,7 +37,7 @@ final class SortedSetRdb {
   private static final int INFINITE = 254;
   private static final int MINUS_INFINITE = 255;
 
-  /** Maximum size for which duplicates are detected by pairwise comparison. */
+  /** The largest member count for which duplicates are detected by comparing all pairs. */
   private static final int COMPARED_MAX = 128;
 
   private final SortedSetType type;

@@ -88,7 +88,7 @@ public final class SortedSetType extends PackedOrTable {
     return pos != 0;
   }
 
-  /** As {@link #find(long, long, int)}, for a member of another value. */
+  /** Like {@link #find(long, long, int)}, for a member read from another collection. */
   public boolean find(long entry, Element member) {
     if (!member.isInteger()) {
       return find(entry, member.address(), member.length());
@@ -124,7 +124,10 @@ public final class SortedSetType extends PackedOrTable {
     return pos == 0 ? -1 : ScoredPack.rank(lp, pos);
   }
 
-  /** Number of members whose score is below a bound, or not above it when {@code orEqual}. */
+  /**
+   * Counts the members whose score is below the bound. If {@code orEqual} is true, equal scores
+   * count too.
+   */
   public long countBelow(long entry, double bound, boolean orEqual) {
     if (!isTable(entry)) {
       return pack.countBelow(Packed.address(entry), bound, orEqual);
@@ -188,8 +191,8 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * Runs one scan step. A full scan visits every member that is present for its whole duration at
-   * least once. A small sorted set is scanned in a single step.
+   * Runs one ZSCAN step. A member that is present for the whole scan is visited at least once. A
+   * small sorted set is scanned in a single step.
    *
    * @return the next cursor, 0 at the end
    */
@@ -320,7 +323,10 @@ public final class SortedSetType extends PackedOrTable {
     return packed.shrink(database, entry, hash, Listpack.bytes(lp));
   }
 
-  /** Converts a listpack to a table and leaves the table open. */
+  /**
+   * Converts a listpack to a {@link ScoredTable}, and leaves the shared table view pointing at the
+   * result.
+   */
   private long convert(Database database, long entry, long hash) {
     database.aboutToChange(hash);
     fill(table, Packed.address(entry));
@@ -353,7 +359,7 @@ public final class SortedSetType extends PackedOrTable {
     return new SortedSetBuilder(this, new ScoredTable(memory, walks), pack, memory);
   }
 
-  /** Stores a table under a key, which takes ownership of it. */
+  /** Stores a table as a key's value. The key's entry takes ownership of the table's memory. */
   long put(
       Database database,
       long keyAddress,

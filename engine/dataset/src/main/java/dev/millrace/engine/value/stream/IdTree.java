@@ -24,7 +24,8 @@ final class IdTree {
   private long state;
 
   /**
-   * Search key for the sequence part of an ID; the milliseconds part is the tree's order prefix.
+   * The search key for the sequence part of a stream ID. The tree compares the milliseconds part
+   * first, on its own.
    */
   private static final class Sought implements Tree.Target {
     long sequence;
@@ -131,8 +132,8 @@ final class IdTree {
   }
 
   /**
-   * Records the new address of the block last returned by a cursor method such as {@link #first} or
-   * {@link #next}. {@link #find} does not move the cursor.
+   * Updates the tree after the block at the cursor has moved to a new address. The cursor is set by
+   * methods such as {@link #first} and {@link #next}, but not by {@link #find}.
    */
   void moved(long newBlock) {
     tree.replace(cursor.rank(), newBlock);
@@ -140,7 +141,7 @@ final class IdTree {
   }
 
   /**
-   * Frees part of the tree and its blocks. Afterwards the tree may only be freed further.
+   * Frees part of the tree and its blocks. Afterwards, only this method may be called on the tree.
    *
    * @return whether more remains
    */
@@ -153,7 +154,7 @@ final class IdTree {
     return more;
   }
 
-  /** As {@link Tree#compact}. */
+  /** Runs one defragmentation step; see {@link Tree#compact}. */
   long compact(long rank, BlockMover mover, Relocation blocks) {
     long next = tree.compact(rank, mover, blocks);
     tree.store(state);

@@ -11,9 +11,9 @@ import dev.millrace.engine.value.ValueSink;
  * Iterates in ID order over a point-in-time snapshot of an {@link IdTree} while the tree keeps
  * changing. A block is <em>owed</em> if it belongs to the snapshot and has not been saved yet.
  *
- * <p>Each unvisited ID that has changed since the snapshot point has a <em>note</em>: the ID, and
- * the address of a block with the original content, or 0 if there is nothing to save. The walk
- * merges the notes with the tree, and frees each note as it passes it.
+ * <p>When an ID changes before the iteration reaches it, a <em>note</em> is recorded. The note
+ * holds the ID and the address of the original content, or 0 if there is nothing to save. The
+ * iteration merges the notes with the tree, and frees each note after use.
  *
  * <p>Owned by: executor thread.
  */
@@ -43,7 +43,9 @@ final class IdTreeWalk implements Walk {
   /** Number of unsaved blocks in the tree that are unchanged since the snapshot point. */
   private long unchanged;
 
-  /** Address of the notes tree; 0 until the first note is added. */
+  /**
+   * Address of the tree that records the IDs changed during the snapshot; 0 until the first change.
+   */
   private long notes;
 
   /** Starts a snapshot of a non-empty tree, and reserves a gap in the output for its blocks. */
@@ -80,7 +82,10 @@ final class IdTreeWalk implements Walk {
     }
   }
 
-  /** Saves a large block before it is modified, because copying it would use too much memory. */
+  /**
+   * Saves a large block immediately, before it is modified. Keeping a copy instead would use too
+   * much memory.
+   */
   void saveNow(long block) {
     if (isOwed(block)) {
       place(block);
@@ -90,7 +95,10 @@ final class IdTreeWalk implements Walk {
     }
   }
 
-  /** Takes ownership of a removed block if it still has to be saved; returns whether it did. */
+  /**
+   * Takes ownership of a removed block if the snapshot still needs it. Returns whether ownership
+   * was taken.
+   */
   boolean adopt(long block) {
     if (!isOwed(block)) {
       return false;
@@ -153,8 +161,8 @@ final class IdTreeWalk implements Walk {
         }
         form.save(owed, sink);
       }
-      // After a block that was saved out of order, the next block must set its output position
-      // again.
+      // A skipped ID may belong to a block that was saved early, so the next block must set its own
+      // output position.
       placed = owed != 0;
       left -= owed == 0 ? NOTE_BYTES : memory.accountedBytesOf(owed);
       pass(noted ? note : block);

@@ -103,7 +103,8 @@ final class NameTree {
   }
 
   /**
-   * The successor of a block, or 0. Seeks by name, so other trees may have been opened in between.
+   * Returns the block after the given one, or 0. This searches by name, so it works even if the
+   * view was used for another tree in the meantime.
    */
   long after(long block) {
     sought.address = nameOf(block);
@@ -139,7 +140,7 @@ final class NameTree {
     return more;
   }
 
-  /** As {@link Tree#compact}. */
+  /** Runs one defragmentation step; see {@link Tree#compact}. */
   long compact(long rank, BlockMover mover, Relocation blocks) {
     long next = tree.compact(rank, mover, blocks);
     tree.store(state);

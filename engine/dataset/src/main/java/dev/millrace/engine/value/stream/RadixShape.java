@@ -1,9 +1,10 @@
 package dev.millrace.engine.value.stream;
 
 /**
- * Computes how many nodes Redis's compressed radix tree would have for the IDs of a stream's nodes,
- * as reported by XINFO STREAM: one per branch point, one per non-branching run of bytes, and one
- * per leaf. The count is updated incrementally from the neighbours of each added or removed ID.
+ * Computes the {@code radix-tree-nodes} field of XINFO STREAM: the number of nodes that Redis's
+ * compressed radix tree would have for this stream. That tree has one node per branch point, per
+ * non-branching run of bytes, and per leaf. The count is updated incrementally, by comparing each
+ * added or removed ID with its neighbours.
  */
 final class RadixShape {
   private static final int ID_BYTES = 16;
@@ -20,7 +21,7 @@ final class RadixShape {
     long before = others.floor(millis, sequence);
     long behind = others.ceiling(millis, sequence);
     if (before == 0 && behind == 0) {
-      return 1; // a run and a leaf replace the empty root
+      return 1; // a compressed node and a leaf replace the empty root
     }
     // Depth at which the ID branches off from its nearest neighbour.
     int depth = Math.max(shared(before, millis, sequence), shared(behind, millis, sequence));
@@ -46,8 +47,8 @@ final class RadixShape {
   }
 
   /**
-   * Sets the bounds of the range of IDs that share their first {@code bytes} bytes with the given
-   * ID.
+   * Sets {@code low} and {@code high} to the smallest and largest IDs that share a prefix of {@code
+   * bytes} bytes with the given ID.
    */
   private void range(int bytes, long millis, long sequence) {
     long keptOfMillis = bytes >= 8 ? -1 : bytes == 0 ? 0 : -1L << (64 - 8 * bytes);

@@ -7,9 +7,9 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Relocation;
 
 /**
- * Compacts a stream in steps: its head, its nodes and its groups; then for each group its pending
- * entries, its idle index, its consumers, and each consumer's tree. Groups and consumers are found
- * again by rank in each step.
+ * Defragments a stream in steps. First come the header, the nodes and the groups. Then, for each
+ * group, come the pending entries, the {@link StreamIdleIndex}, the consumers, and each consumer's
+ * pending tree. Each step looks up the current group and consumer again by position.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,9 +24,9 @@ final class StreamCompaction {
   private static final int TREES_OF_CONSUMERS = 6;
 
   /**
-   * Moving a consumer means updating the pointer in each of its pending entries within one step. A
-   * consumer with more pending entries than this is not moved; its block is less than 2 % of its
-   * memory.
+   * A consumer with more pending entries than this is not moved, because a move must update a
+   * pointer in every pending entry within one step. Little is lost: the consumer's own block is
+   * then under 2 % of the consumer's total memory.
    */
   private static final int FOLLOWING_MAX = 128;
 
@@ -37,7 +37,7 @@ final class StreamCompaction {
   private final Relocation consumerRelocation = this::relocateConsumer;
   private final StreamIdleIndex idle;
 
-  /** The group whose pending entries the current step moves. */
+  /** The consumer group that the current step is defragmenting. */
   private long currentGroup;
 
   StreamCompaction(SlabAllocator memory) {
@@ -47,7 +47,7 @@ final class StreamCompaction {
     this.idle = new StreamIdleIndex(memory);
   }
 
-  /** One step; returns whether more are needed. */
+  /** Runs one defragmentation step, and returns whether more steps are needed. */
   boolean step(long entry, CompactionCursor cursor, BlockMover mover) {
     long stream = StreamType.of(entry);
     long at = cursor.position();
@@ -115,7 +115,8 @@ final class StreamCompaction {
     if (!mover.shouldMove(pending)) {
       return pending;
     }
-    // Search before moving, because the search reads the entry.
+    // Find the entry in the consumer's tree before moving it, because the search reads the old
+    // address.
     IdTree tree = pendingOf(consumer);
     long found = tree.ceiling(StreamPending.millis(pending), StreamPending.sequence(pending));
     assert found == pending : "a pending entry that its consumer does not have";

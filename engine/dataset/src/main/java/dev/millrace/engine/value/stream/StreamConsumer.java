@@ -65,7 +65,10 @@ public final class StreamConsumer {
     Memory.putLong(consumer + ACTIVE, millis);
   }
 
-  /** Whether the consumer exists only to hold {@link StreamPending#isReleased released} entries. */
+  /**
+   * Whether this is the unnamed consumer that only holds entries {@link StreamPending#isReleased
+   * released} by XNACK.
+   */
   public static boolean isPlaceholder(long consumer) {
     return nameLength(consumer) == 0 && seenMillis(consumer) == 0;
   }

@@ -37,8 +37,8 @@ public final class StreamCursor {
   private int firstEntry;
 
   /**
-   * Position of the next entry (forward) or of the previous entry's last element (backward); 0 at
-   * the end of the node.
+   * The listpack position of the entry to read next, or 0 at the end of the node. It points to the
+   * entry's first element when iterating forward, and to its last element when iterating backward.
    */
   private int at;
 

@@ -110,7 +110,7 @@ public final class StreamGroup {
     if (read != UNKNOWN && !StreamHead.hasGapsFrom(stream, millis, sequence)) {
       entriesRead(group, read + 1);
     } else if (StreamHead.added(stream)
-        != 0) { // XSETID may have set the counter so high that it wrapped around
+        != 0) { // the counter can overflow to a negative value after a huge XSETID
       entriesRead(group, StreamHead.addedUpTo(stream, millis, sequence));
     }
     last(group, millis, sequence);

@@ -27,7 +27,7 @@ public final class StreamGroups {
     this.idle = new StreamIdleIndex(memory);
   }
 
-  /** The idle indexes of all groups. */
+  /** Returns the accessor for each group's index of pending entries by idle time. */
   public StreamIdleIndex idleIndex() {
     return idle;
   }
@@ -89,7 +89,10 @@ public final class StreamGroups {
     return grown;
   }
 
-  /** Adds the pending entries at or after an ID to the group's index, if it has one. */
+  /**
+   * Adds the pending entries from the given ID onward to the group's {@link StreamIdleIndex}. Does
+   * nothing if the group has no index.
+   */
   public void indexFrom(long stream, long group, long millis, long sequence) {
     long pending = StreamGroup.isIndexed(group) ? pendingFrom(stream, group, millis, sequence) : 0;
     for (; pending != 0; pending = nextPending()) {
@@ -146,7 +149,10 @@ public final class StreamGroups {
     return consumer;
   }
 
-  /** The consumer that holds a group's released entries; created if it is absent. */
+  /**
+   * Returns the unnamed consumer that holds the entries released by XNACK, creating that consumer
+   * if needed.
+   */
   public long holderOfReleased(long stream, long group) {
     long consumer = findConsumer(stream, group, group, 0);
     return consumer != 0 ? consumer : createConsumer(stream, group, group, 0, 0);
@@ -184,8 +190,8 @@ public final class StreamGroups {
   }
 
   /**
-   * Continues the iteration started by a {@code …From} method; returns 0 at the end. No other
-   * method of this class may be called in between.
+   * Continues the iteration started by {@link #pendingFrom} or {@link #consumersPendingFrom};
+   * returns 0 at the end. No other method of this class may be called during the iteration.
    */
   public long nextPending() {
     return ids.next();
@@ -208,8 +214,8 @@ public final class StreamGroups {
   }
 
   /**
-   * Records the delivery of a pending entry to a consumer, which may already own it. Does not
-   * invalidate {@link #nextPending} if the consumer is unchanged.
+   * Records the delivery of a pending entry to a consumer. If that consumer already owns the entry,
+   * a {@link #nextPending} iteration stays valid.
    */
   public void deliver(
       long stream, long group, long pending, long consumer, long atMillis, long deliveries) {
@@ -220,7 +226,9 @@ public final class StreamGroups {
     idle.add(stream, group, pending);
   }
 
-  /** Assigns a pending entry to a consumer without updating the group's index. */
+  /**
+   * Assigns a pending entry to a consumer, without updating the group's {@link StreamIdleIndex}.
+   */
   void assign(long stream, long pending, long consumer) {
     long before = StreamPending.consumer(pending);
     if (before == consumer) {
@@ -343,7 +351,8 @@ public final class StreamGroups {
   }
 
   /**
-   * Total memory of a group and its contents, for accounting when it is removed from its stream.
+   * Returns the total memory of a group and its contents. Used to update the stream's memory count
+   * when the group is removed.
    */
   long usedBytes(long stream, long group) {
     long bytes = memory.accountedBytesOf(group) + Memory.getLong(group + StreamGroup.PENDING + 16);

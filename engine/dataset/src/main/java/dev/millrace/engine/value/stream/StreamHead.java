@@ -4,8 +4,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.Tree;
 
 /**
- * Layout of a stream's header block. Its address is the inline value of the key's entry, and
- * identifies the stream in this package.
+ * Layout of a stream's header block. The key's entry stores the address of this block, and this
+ * package uses that address to identify the stream.
  *
  * <pre>
  *   0 long entries            8 last ID            24 first ID            40 largest ID deleted
@@ -105,7 +105,7 @@ public final class StreamHead {
     Memory.putLong(stream + ADDED, entries);
   }
 
-  /** How many nodes hold the entries. */
+  /** The number of listpack nodes that hold the stream's entries. */
   public static long nodes(long stream) {
     return Memory.getLong(stream + NODES + 8);
   }
@@ -124,7 +124,7 @@ public final class StreamHead {
     Memory.putLong(stream + RADIX, count);
   }
 
-  /** Memory held outside the key's entry. */
+  /** The bytes allocated for the stream, excluding its keyspace entry. */
   static long usedBytes(long stream) {
     return Memory.getLong(stream + USED);
   }
@@ -140,7 +140,10 @@ public final class StreamHead {
     Memory.putLong(stream + USED, Memory.getLong(stream + USED) + bytes);
   }
 
-  /** Whether an entry at or after the ID was deleted, which makes counting from that ID inexact. */
+  /**
+   * Whether an entry at or after this ID has been deleted. If so, entry counts from this ID onward
+   * are not exact.
+   */
   static boolean hasGapsFrom(long stream, long millis, long sequence) {
     long deletedMillis = deletedMillis(stream);
     long deletedSequence = deletedSequence(stream);
@@ -153,8 +156,8 @@ public final class StreamHead {
   }
 
   /**
-   * Returns the number of entries ever added up to and including this ID, or {@link
-   * StreamGroup#UNKNOWN} if the header alone does not determine it.
+   * Returns the number of entries ever added up to and including this ID. Returns {@link
+   * StreamGroup#UNKNOWN} if that number cannot be derived from the header.
    */
   static long addedUpTo(long stream, long millis, long sequence) {
     long added = added(stream);

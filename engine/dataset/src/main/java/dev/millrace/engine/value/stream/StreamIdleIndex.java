@@ -8,10 +8,12 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
 
 /**
- * Indexes a group's pending entries in the order in which {@code XREADGROUP CLAIM} claims them:
- * released entries in release order, then the rest by delivery time and ID. The index is built on
- * first use ({@link StreamGroups#indexed}); updates are no-ops for a group without an index. It is
- * neither saved nor copied.
+ * Indexes a group's pending entries in the order in which {@code XREADGROUP CLAIM} claims them.
+ * Entries released by XNACK come first, in release order. The other entries follow by delivery time
+ * and ID.
+ *
+ * <p>The index is built on first use ({@link StreamGroups#indexed}); until then, updates are
+ * no-ops. The index is neither saved nor copied with the stream.
  *
  * <p>Owned by: executor thread.
  */
@@ -45,7 +47,10 @@ public final class StreamIdleIndex {
     return open(group).select(position, cursor) ? cursor.item() : 0;
   }
 
-  /** The rank that sorts after all released entries of the group. */
+  /**
+   * Returns the sequence number for the next entry released by XNACK. It sorts after all entries
+   * that the group has already released.
+   */
   public long nextReleaseRank(long group) {
     open(group).seek(0, Tree.BEFORE_ALL, cursor);
     long last = cursor.previous() ? StreamPending.storedMillis(cursor.item()) : -1;
@@ -60,7 +65,10 @@ public final class StreamIdleIndex {
     }
   }
 
-  /** Removes an entry if it is in the index; call it before its consumer or time changes. */
+  /**
+   * Removes a pending entry from the index, if present. Call before changing the entry's consumer
+   * or delivery time.
+   */
   public void remove(long stream, long group, long pending) {
     if (StreamGroup.isIndexed(group) && StreamPending.consumer(pending) != 0) {
       open(group).remove(order(pending), pending);
@@ -73,13 +81,16 @@ public final class StreamIdleIndex {
     return StreamGroup.isIndexed(group) ? open(group).rank(order(pending), pending) : -1;
   }
 
-  /** Updates the address of the entry at a position after it has moved. */
+  /** Updates the index after the pending entry at this position has moved to a new address. */
   void moved(long group, long position, long pending) {
     open(group).replace(position, pending);
     store(0, group);
   }
 
-  /** As {@link Tree#compact}, for the nodes only. */
+  /**
+   * Defragments the index's tree nodes, without moving the pending entries; see {@link
+   * Tree#compact}.
+   */
   long compact(long group, long position, BlockMover mover) {
     if (!StreamGroup.isIndexed(group)) {
       return 0;

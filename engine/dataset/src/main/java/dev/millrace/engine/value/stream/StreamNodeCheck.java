@@ -4,10 +4,10 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * Validates that a well-formed listpack from a client is a stream node: integers where expected,
- * correct counts and ascending IDs. Deleted entries are exempt from the order check, because XSETID
- * can leave their IDs above those of later entries. A valid node can be traversed in both
- * directions without going out of bounds.
+ * Checks that a well-formed listpack from a client is also a valid stream node. It must have
+ * integers where expected, correct counts and ascending IDs. Deleted entries are exempt from the
+ * order check, because after XSETID newer entries can have lower IDs. A valid node can be traversed
+ * in both directions without going out of bounds.
  *
  * <p>Owned by: one thread.
  */
@@ -27,12 +27,18 @@ final class StreamNodeCheck {
     anyNode = false;
   }
 
-  /** Whether this ID is at least that of every live entry checked so far. */
+  /**
+   * Whether this ID is valid as the stream's last ID: no live entry checked so far has a higher
+   * one.
+   */
   boolean isLast(long millis, long sequence) {
     return !anyNode || previous.compareTo(millis, sequence) <= 0;
   }
 
-  /** Whether the listpack is a valid node with this ID that sorts after all previous nodes. */
+  /**
+   * Whether the listpack is a valid stream node. Its ID, given here, must sort after all previous
+   * nodes.
+   */
   boolean isNode(long listpack, long millis, long sequence) {
     if (anyNode && previous.compareTo(millis, sequence) >= 0) {
       return false;

@@ -39,7 +39,10 @@ final class StreamNodes {
 
   private static final int ENTRY_HEAD = 3;
 
-  /** A stream with fewer nodes keeps its tombstones, and so stays byte-identical to Redis. */
+  /**
+   * Deleted entries are purged only in streams with at least this many nodes. Smaller streams stay
+   * byte-identical to those of Redis.
+   */
   private static final int PURGED_NODES_MIN = 64;
 
   private final SlabAllocator memory;
@@ -76,7 +79,9 @@ final class StreamNodes {
     return integer(lp, Listpack.first(lp));
   }
 
-  /** Must precede a change of a node's listpack. */
+  /**
+   * Call before modifying a node's listpack, so that a running snapshot can save the node first.
+   */
   void aboutToChange(long stream, long node) {
     walks.aboutToChangeNode(stream + StreamHead.NODES, node);
   }
@@ -86,7 +91,8 @@ final class StreamNodes {
     of(stream);
     long node = nodes.last();
     boolean sameFields = true;
-    // A node may already have this ID, from a deleted entry, because XSETID can lower the last ID.
+    // Do not create a second node with the same ID. A deleted entry's ID can be reused, because
+    // XSETID can lower the last ID.
     if (node == 0 || (isFull(node, textBytes(fields)) && nodes.find(millis, sequence) == 0)) {
       node = create(stream, millis, sequence, fields);
     } else {
@@ -266,8 +272,9 @@ final class StreamNodes {
   }
 
   /**
-   * Purges the node last returned by {@link #nodes} if a third of its entries are deleted. The tail
-   * node is skipped, because its tombstones count toward the limit that starts a new node.
+   * Removes the deleted entries from the current node of {@link #nodes} if they make up at least a
+   * third of it. The stream's last node is skipped, because deleted entries count when deciding
+   * whether that node is full.
    */
   private void purgeIfSparse(long stream, long node) {
     long lp = listpack(node);
@@ -280,8 +287,8 @@ final class StreamNodes {
   }
 
   /**
-   * Removes the deleted entries from a listpack. The ID of the last entry stays even if it is
-   * deleted, because trimming by ID reads it, and must stop at the node where Redis stops.
+   * Removes the deleted entries from a listpack. The last entry's ID is kept even if that entry is
+   * deleted. Trimming by MINID needs this ID to stop at the same node as Redis.
    */
   private void purge(long lp) {
     int deletedPosition = Listpack.next(lp, Listpack.first(lp));

@@ -16,7 +16,8 @@ public final class StreamPending {
   static final int BYTES = 40;
 
   /**
-   * A timestamp in 1987. No real delivery time is earlier, so lower values encode release ranks.
+   * The lowest real delivery time (a date in 1987). Lower values in that field give the order of
+   * entries released by XNACK.
    */
   static final long RELEASE_RANKS = 1L << 39;
 
@@ -40,12 +41,15 @@ public final class StreamPending {
     return IdTree.sequenceOf(pending);
   }
 
-  /** The last delivery time in Unix milliseconds; 0 if the entry is released. */
+  /** The last delivery time in Unix milliseconds; 0 if XNACK has released the entry. */
   public static long deliveredMillis(long pending) {
     return isReleased(pending) ? 0 : storedMillis(pending);
   }
 
-  /** The delivery time as it is saved and propagated: for a released entry, its rank. */
+  /**
+   * The raw delivery time field, as saved and propagated. For an entry released by XNACK, it holds
+   * the position in release order.
+   */
   public static long storedMillis(long pending) {
     return Memory.getLong(pending + DELIVERED);
   }
@@ -72,8 +76,8 @@ public final class StreamPending {
 
   /**
    * Whether XNACK has released the entry. Redis 7.0 requires an owner for every pending entry, so a
-   * released entry belongs to the consumer with the empty name. Its delivery time field holds its
-   * rank in release order, so that the order is replicated and saved to RDB files.
+   * released entry belongs to the consumer with the empty name. The entry's delivery time field
+   * holds its position in release order, so that the order is replicated and saved to RDB files.
    */
   public static boolean isReleased(long pending) {
     return isReleaseRank(storedMillis(pending))
@@ -81,14 +85,17 @@ public final class StreamPending {
         && StreamConsumer.nameLength(consumer(pending)) == 0;
   }
 
-  /** Whether a delivery time marks an entry of the consumer with the empty name as released. */
+  /**
+   * Whether a stored delivery time is low enough to be a position in XNACK release order. This
+   * applies only to entries of the consumer with the empty name.
+   */
   public static boolean isReleaseRank(long millis) {
     return millis >= 0 && millis < RELEASE_RANKS;
   }
 
   /**
-   * The delivery count after one more delivery. Saturates at the maximum, which marks a fatal
-   * entry.
+   * Returns the delivery count plus one. The count saturates at the maximum, which marks an entry
+   * as permanently failed (XNACK FATAL).
    */
   public static long nextDeliveries(long pending) {
     long deliveries = deliveries(pending);

@@ -20,10 +20,10 @@ import dev.millrace.engine.value.EncodingLimits;
  * <p>Owned by: executor thread.
  */
 public final class StreamProducers {
-  /** The longest time for which a record can be kept. */
+  /** The maximum retention time of a deduplication record. */
   public static final long DURATION_SECONDS_MAX = 86_400;
 
-  /** The most records that can be kept for one producer. */
+  /** The maximum number of deduplication records per producer. */
   public static final long RECORDS_MAX = 10_000;
 
   static final int DURATION = 0;
@@ -41,7 +41,10 @@ public final class StreamProducers {
   private static final int ID = 16;
   private static final int RECORD_NAME = 32;
 
-  /** More than one, so that idle producers are removed faster than new ones appear. */
+  /**
+   * How many producers each XADD checks for expired records. It is more than one, so that idle
+   * producers are removed faster than new ones appear.
+   */
   private static final int SWEPT_PER_ADD = 2;
 
   private final SlabAllocator memory;
@@ -58,7 +61,10 @@ public final class StreamProducers {
     return Memory.getLong(stream + StreamHead.PRODUCERS);
   }
 
-  /** Whether the stream has ever had records or limits of its own. */
+  /**
+   * Whether the stream has deduplication state, which is created with its first record or custom
+   * limit.
+   */
   public static boolean exist(long stream) {
     return state(stream) != 0;
   }
@@ -78,19 +84,19 @@ public final class StreamProducers {
     return state(stream);
   }
 
-  /** Record retention time in seconds. */
+  /** How long the stream keeps a deduplication record, in seconds. */
   public long durationSeconds(long stream) {
     long own = figure(stream, DURATION);
     return own == 0 ? settings.streamIdmpDuration() : own;
   }
 
-  /** How many records are kept for each producer. */
+  /** How many deduplication records are kept for each producer. */
   public long recordsPerProducer(long stream) {
     long own = figure(stream, SIZE);
     return own == 0 ? settings.streamIdmpMaxsize() : own;
   }
 
-  /** How many records were ever added. */
+  /** How many deduplication records were ever added. */
   public static long added(long stream) {
     return figure(stream, ADDED);
   }
@@ -110,7 +116,7 @@ public final class StreamProducers {
     figure(stream, DUPLICATES, duplicates(stream) + 1);
   }
 
-  /** Sets the limits of one stream. A change discards all records, as in Redis. */
+  /** Sets a stream's deduplication limits. As in Redis, changing a limit discards all records. */
   public void limit(long stream, long durationSeconds, long recordsPerProducer) {
     boolean differs =
         durationSeconds != durationSeconds(stream)
@@ -127,7 +133,7 @@ public final class StreamProducers {
     return exist(stream) ? NameTree.size(state(stream) + PRODUCERS) : 0;
   }
 
-  /** The number of records of all producers. */
+  /** The total number of deduplication records across all producers. */
   public long records(long stream) {
     long records = 0;
     for (long producer = first(stream); producer != 0; producer = after(stream, producer)) {
@@ -178,7 +184,7 @@ public final class StreamProducers {
     return Memory.getLong(record + ID + Long.BYTES);
   }
 
-  /** The record of a producer's idempotent ID, or 0. */
+  /** Returns the deduplication record for this producer and idempotent ID, or 0. */
   public long find(long stream, long name, int nameLength, long key, int keyLength) {
     long producer = exist(stream) ? producers(stream).find(name, nameLength) : 0;
     return producer == 0 ? 0 : names.open(stream, producer + RECORDS).find(key, keyLength);
@@ -186,7 +192,8 @@ public final class StreamProducers {
 
   /** Records that a producer's idempotent ID belongs to the entry {@code id}. */
   public void add(long stream, long name, int nameLength, long key, int keyLength, StreamId id) {
-    // If a record exists, the master has already expired it, along with all older records.
+    // If this ID still has a record here, the master has already expired that record and all older
+    // ones. Drop them too.
     while (find(stream, name, nameLength, key, keyLength) != 0) {
       dropOldest(stream, producers(stream).find(name, nameLength));
     }
@@ -242,7 +249,7 @@ public final class StreamProducers {
     }
   }
 
-  /** The producer is removed with its last record. */
+  /** Drops a producer's oldest record, and removes the producer if no records remain. */
   private void dropOldest(long stream, long producer) {
     long record = oldest(producer);
     names.open(stream, producer + RECORDS).remove(record);

@@ -8,8 +8,9 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Saves and loads {@link StreamProducers}. Redis 8.6 stores them in a value type that Redis 7.0 and
- * Valkey reject, so they are written as annotations after the value, which those servers ignore.
+ * Saves and loads a stream's deduplication state ({@link StreamProducers}). Redis 8.6 stores this
+ * state in an RDB type that Redis 7.0 and Valkey reject. Millrace instead writes it after the value
+ * with {@link ValueSink#annotation}, in a form that those servers ignore.
  *
  * <pre>
  * limits    'L'  long duration  long records per producer
@@ -80,7 +81,7 @@ final class StreamProducersRdb {
     return block;
   }
 
-  /** Applies one annotation that {@link #save} wrote. */
+  /** Loads one item written by {@link #save}: the limits, a record or the counters. */
   void annotate(long stream, long address, long bytes) throws ValueFormatException {
     if (bytes < PAIR_BYTES) {
       throw corrupt();
@@ -148,7 +149,9 @@ final class StreamProducersRdb {
     }
   }
 
-  /** The source's string is valid only until the next read. */
+  /**
+   * Copies the string that was just read, because the original is valid only until the next read.
+   */
   private long copyOfString(ValueSource from) {
     long copy = memory.allocate(Math.max(1, from.bytes()));
     Memory.copy(from.address(), copy, from.bytes());

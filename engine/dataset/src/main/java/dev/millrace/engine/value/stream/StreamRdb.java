@@ -150,7 +150,7 @@ final class StreamRdb {
   }
 
   /**
-   * Reads the released entries, in the order of their release; see {@link
+   * Reads the pending entries released by XNACK, in release order; see {@link
    * StreamPending#isReleased}.
    */
   private long loadReleased(ValueSource from, long stream, long group) throws IOException {

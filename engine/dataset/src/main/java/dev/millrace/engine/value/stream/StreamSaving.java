@@ -9,15 +9,16 @@ import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.WalkSequence;
 
 /**
- * Writes streams in {@link StreamRdb#SECOND_FORM}, either in one step or with the nodes and pending
- * lists saved incrementally in slices. Groups, consumers and idempotency records are always written
- * in one step.
+ * Writes streams in the RDB format of Redis 7.0 ({@link StreamRdb#SECOND_FORM}). The nodes and
+ * pending lists can be saved incrementally. Groups, consumers and idempotency records are always
+ * written in one step.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
 final class StreamSaving {
   /**
-   * Up to this many pending entries are written immediately, which is cheaper than starting a walk.
+   * A pending list of up to this size is written in one step, which is cheaper than saving it
+   * incrementally.
    */
   private static final int PENDING_AT_ONCE = 8;
 

@@ -64,7 +64,7 @@ final class StreamTrim {
     return removed;
   }
 
-  /** Whether the last entry of a node, deleted or not, comes before the ID. */
+  /** Whether the node's last entry, deleted or not, is below the MINID threshold. */
   private boolean endsBefore(long node) {
     return lastOf(node).compareTo(millis, sequence) < 0;
   }

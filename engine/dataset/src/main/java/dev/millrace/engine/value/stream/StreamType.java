@@ -111,12 +111,12 @@ public final class StreamType implements StoredType, ValueLoader {
     return new StreamCursor(memory);
   }
 
-  /** The groups of all streams. */
+  /** Returns the accessor for consumer groups, shared by all streams. */
   public StreamGroups groups() {
     return groups;
   }
 
-  /** The idempotency records of all streams. */
+  /** Returns the accessor for idempotency records, shared by all streams. */
   public StreamProducers producers() {
     return producers;
   }
@@ -223,7 +223,7 @@ public final class StreamType implements StoredType, ValueLoader {
     return trimmed(stream, trim.toLength(stream, entries, approximately, limit));
   }
 
-  /** As {@link #trimToLength}, for the entries before an ID. */
+  /** Like {@link #trimToLength}, but removes the entries before the given ID. */
   public long trimToId(long stream, long millis, long sequence, boolean approximately, long limit) {
     return trimmed(stream, trim.toId(stream, millis, sequence, approximately, limit));
   }

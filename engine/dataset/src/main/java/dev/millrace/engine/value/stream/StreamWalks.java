@@ -11,16 +11,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the streams that a snapshot is saving incrementally. Each large {@link IdTree} of such a
- * stream has an {@link IdTreeWalk}, which is keyed by the address of the tree's state and notified
- * of every change to the tree. The addresses stay valid because the stream is neither compacted nor
- * freed during the save.
+ * stream has an {@link IdTreeWalk}, which is notified of every change to the tree. Trees are
+ * identified by the address of their state. These addresses stay valid, because the stream is
+ * neither defragmented nor freed during the save.
  *
  * <p>Owned by: executor thread.
  */
 final class StreamWalks {
   final SlabAllocator memory;
 
-  // The walks have cursors of their own, because they are called in the middle of commands.
+  // The snapshot needs its own tree cursors, because it can run in the middle of a command.
   final IdTree blocks;
   final IdTree notes;
 
@@ -46,7 +46,7 @@ final class StreamWalks {
     trees.remove(state, walk);
   }
 
-  /** Marks the stream as being saved until the returned walk ends. */
+  /** Marks the stream as being saved until the returned {@link Walk} finishes or is cancelled. */
   Walk startStream(long stream, Walk ofTrees) {
     List<Runnable> waiting = new ArrayList<>();
     streams.put(stream, waiting);
@@ -93,7 +93,7 @@ final class StreamWalks {
     }
   }
 
-  /** Must precede a change or the removal of a pending entry. */
+  /** Call before modifying or removing a pending entry. */
   void aboutToChangePending(long state, long pending) {
     IdTreeWalk walk = of(state);
     if (walk != null) {
@@ -101,7 +101,7 @@ final class StreamWalks {
     }
   }
 
-  /** Must precede a change of a node. */
+  /** Call before modifying a stream node. */
   void aboutToChangeNode(long state, long node) {
     IdTreeWalk walk = of(state);
     if (walk != null) {
@@ -109,7 +109,7 @@ final class StreamWalks {
     }
   }
 
-  /** Frees a removed node, or defers that until the snapshot has saved it. */
+  /** Frees a removed node. If the snapshot still needs the node, it is freed after being saved. */
   void freeNode(long state, long node) {
     IdTreeWalk walk = of(state);
     if (walk == null || !walk.adopt(node)) {

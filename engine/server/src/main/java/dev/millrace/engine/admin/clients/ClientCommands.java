@@ -371,7 +371,10 @@ public final class ClientCommands implements CommandGroup {
     call.reply().ok();
   }
 
-  /** The capability is recorded for CLIENT LIST; a replica never redirects its clients. */
+  /**
+   * Implements CLIENT CAPA. The redirect capability is recorded only for CLIENT LIST filters,
+   * because a Millrace replica never redirects its clients.
+   */
   private static void capabilities(Call call) {
     for (int i = 2; i < call.argc(); i++) {
       if (call.text(i).equalsIgnoreCase("redirect")) {
@@ -381,7 +384,10 @@ public final class ClientCommands implements CommandGroup {
     call.reply().ok();
   }
 
-  /** Replies as Valkey does with {@code import-mode no}, the only value that is supported. */
+  /**
+   * Implements CLIENT IMPORT-SOURCE. Import mode is not supported, so this replies as Valkey does
+   * with {@code import-mode no}.
+   */
   private static void importSource(Call call) {
     if (!call.is(2, OFF)) {
       throw call.is(2, ON)

@@ -186,7 +186,10 @@ final class ClientDeclarations {
     return filters.toArray(Argument[]::new);
   }
 
-  /** The CLIENT LIST filters added after Redis 7.0. It now accepts every CLIENT KILL filter. */
+  /**
+   * The CLIENT LIST filters added after Redis 7.0. With these, CLIENT LIST accepts every CLIENT
+   * KILL filter.
+   */
   static Argument[] laterListFilters() {
     return Stream.concat(
             Stream.of("user", "addr", "laddr", "skipme").map(name -> filter(name, "string")),

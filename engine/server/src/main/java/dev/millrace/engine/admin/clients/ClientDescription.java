@@ -107,7 +107,10 @@ public final class ClientDescription {
         + (version.isRedis70() ? "" : totals(client));
   }
 
-  /** Omits the traffic counters for the master link, which has no connection object. */
+  /**
+   * Formats the {@code tot-*} fields. The traffic counters are omitted for the master link, which
+   * has no connection object.
+   */
   private static String totals(Client client) {
     Connection connection = client.connection();
     String traffic =

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The conditions of CLIENT LIST and CLIENT KILL, all of which a client must meet. */
+/** The filters of CLIENT LIST and CLIENT KILL. A client must match all of them. */
 final class ClientFilter {
   /** The client type, as used by the TYPE filter. */
   enum Kind {
@@ -62,7 +62,9 @@ final class ClientFilter {
   private static final String NOT = "not-";
   private static final String FLAGS = "ABEIMNOPRSTUbcdeiortux";
 
-  /** Keyed by option name, because a repeated option replaces the earlier one. */
+  /**
+   * The filter conditions, keyed by option name so that a repeated option replaces the earlier one.
+   */
   private final Map<String, Predicate<Peer>> conditions = new HashMap<>();
 
   private final Call call;
@@ -93,7 +95,7 @@ final class ClientFilter {
     return filter;
   }
 
-  /** Returns the index of the next option. */
+  /** Parses one filter option, and returns the argument index of the next option. */
   private int parseOption(int at, Predicate<String> isUser) {
     String option = call.text(at).toLowerCase(Locale.ROOT);
     boolean isOfRedis70 = Set.of("id", "type", "addr", "laddr", "user", "skipme").contains(option);
@@ -232,7 +234,7 @@ final class ClientFilter {
                 secondsSince(client.lastInteractionMillis())));
   }
 
-  /** Whether the link to the master meets every condition; it belongs to no user. */
+  /** Whether the link to the master matches every filter. The link has no ACL user. */
   boolean accepts(MasterPeer master) {
     return matches(
         new Peer(

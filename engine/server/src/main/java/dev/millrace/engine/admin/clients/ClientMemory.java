@@ -10,9 +10,9 @@ import dev.millrace.engine.tracking.TrackingState;
 /**
  * Per-client memory usage, as shown in CLIENT LIST and counted by {@code maxmemory-clients}.
  *
- * <p>Arguments are not copied out of the query buffer, so {@code argv-mem} is the size of the index
- * of their positions. Default-size buffers are shared by all clients, so only the bytes in use
- * count; a buffer that has grown for one client counts in full.
+ * <p>Arguments are not copied out of the query buffer, so {@code argv-mem} counts only the index
+ * that records their positions. Default-size buffers are shared by all clients, so only the bytes
+ * in use are counted. A buffer that has grown for one client is counted in full.
  *
  * <p>Executor thread only.
  */
@@ -38,7 +38,7 @@ public final class ClientMemory {
         + (batch == null ? 0 : batch.capacity() - batch.filled());
   }
 
-  /** Size of the argument index of the batch held by the executor. */
+  /** The memory used to index the argument positions in the client's current request batch. */
   static long argumentBytes(Client client) {
     RequestBatch batch = client.batch();
     return batch == null ? 0 : batch.indexBytes();
@@ -53,7 +53,7 @@ public final class ClientMemory {
     return stateBytes(client) + requestBytes(client) + client.waitingBytes();
   }
 
-  /** Memory used by the client's requests, including the batch held by the executor. */
+  /** Memory used by the client's requests, including those already passed to the executor. */
   public static long requestBytes(Client client) {
     Connection connection = client.connection();
     RequestBatch batch = client.batch();

@@ -204,8 +204,8 @@ public final class ConnectionCommands implements CommandGroup {
   }
 
   /**
-   * Whether the text has only visible ASCII characters. The empty string is valid and clears the
-   * name.
+   * Whether the text is a valid client name: visible ASCII characters only. The empty string is
+   * valid and clears the name.
    */
   static boolean isName(String text) {
     for (int i = 0; i < text.length(); i++) {

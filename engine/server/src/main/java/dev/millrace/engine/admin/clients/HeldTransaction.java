@@ -11,9 +11,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction in which some commands wait for a background thread ({@link Waiting}), as when
- * Sentinel sends CONFIG REWRITE inside MULTI. The transaction runs without pausing. Its reply is
- * held until all deferred replies are ready, and each is then inserted at its position.
+ * Delays the EXEC reply of a transaction in which some commands wait for a background thread
+ * ({@link Waiting}). For example, Sentinel sends CONFIG REWRITE inside MULTI. The transaction
+ * itself runs without pausing. Once all background results are ready, they are inserted into the
+ * EXEC reply at their positions.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,7 +38,8 @@ final class HeldTransaction implements Client.Blocker {
   private boolean executed;
   private int unanswered;
 
-  // The held output, and the bytes copied from it so far: in total, and from its first buffer.
+  // The withheld reply buffers, and how many bytes have been copied back to the client: in total,
+  // and from the first buffer.
   private @Nullable ReplyBuffer held;
   private long copied;
   private int copiedOfFirst;
@@ -47,7 +49,7 @@ final class HeldTransaction implements Client.Blocker {
     this.client = client;
   }
 
-  /** Gets or creates the held transaction of a client that is running EXEC. */
+  /** Returns the instance for a client that is running EXEC, creating it if necessary. */
   static HeldTransaction of(Clients clients, Client client) {
     if (client.blocker() instanceof HeldTransaction begun) {
       return begun;
@@ -81,7 +83,8 @@ final class HeldTransaction implements Client.Blocker {
 
   @Override
   public void executed(long replyStart) {
-    // Replies that precede EXEC are not held; they are sent at the end of this round.
+    // Replies to commands before EXEC are not delayed. They are sent at the end of this executor
+    // loop iteration.
     held = client.reply().take();
     outstanding(held == null ? 0 : held.chainMemoryBytes());
     copyUpTo(replyStart);
@@ -104,7 +107,8 @@ final class HeldTransaction implements Client.Blocker {
   }
 
   /**
-   * Copies the held output up to a position back to the client, and releases fully copied buffers.
+   * Copies the withheld replies back to the client's output, up to the given position. Releases
+   * fully copied buffers.
    */
   private void copyUpTo(long position) {
     while (held != null && copied < position) {
@@ -122,7 +126,7 @@ final class HeldTransaction implements Client.Blocker {
     }
   }
 
-  /** Counts held bytes toward the client's output buffer limits (L7). */
+  /** Counts withheld reply bytes toward the client's output buffer limits (law L7). */
   private void outstanding(long bytes) {
     Connection connection = client.connection();
     if (connection != null) {

@@ -8,9 +8,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocks a client while another thread works for it, for example to write a file or a snapshot, so
- * that the executor never blocks (L6). CLIENT UNBLOCK does not end this wait. Inside a transaction,
- * the remaining commands still run and only the EXEC reply is delayed ({@link HeldTransaction}).
+ * Blocks a client while another thread does slow work for it, such as writing a file or a snapshot.
+ * The executor itself never blocks (law L6). CLIENT UNBLOCK does not end this wait. Inside a
+ * transaction, the remaining commands still run and only the EXEC reply is delayed ({@link
+ * HeldTransaction}).
  *
  * <p>Owned by: executor thread.
  */
@@ -53,7 +54,8 @@ public final class Waiting implements Client.Blocker {
   }
 
   /**
-   * Runs work that must not interleave with a transaction: immediately, or after the current EXEC.
+   * Runs work outside any transaction: after the current EXEC if there is one, otherwise
+   * immediately.
    */
   public void start(Runnable work) {
     if (transaction == null) {

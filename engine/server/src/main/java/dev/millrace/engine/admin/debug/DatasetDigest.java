@@ -35,9 +35,9 @@ final class DatasetDigest {
   }
 
   /**
-   * Returns the digest of the whole dataset as 40 hex digits. Expired keys count until they are
-   * deleted, so that a replica matches a master that has not deleted them yet. The time taken grows
-   * with the dataset.
+   * Returns the digest of the whole dataset as 40 hex digits. Expired keys are included until they
+   * are deleted, so that a replica's digest matches its master's. The running time grows with the
+   * dataset.
    */
   String of(Keyspace keyspace) {
     ExpiryMode before = keyspace.expiryMode();

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The DEBUG command, for testing and introspection; guarded by {@code enable-debug-command}. As in
- * Redis, SLEEP, DIGEST and POPULATE deliberately block the whole server. No other subcommand
- * violates L6.
+ * Redis, SLEEP, DIGEST and POPULATE deliberately block the whole server. No other subcommand blocks
+ * the executor (law L6).
  *
  * <p>Owned by: executor thread.
  */
@@ -184,7 +184,10 @@ public final class DebugCommands implements CommandGroup {
             + "'. Try DEBUG HELP.");
   }
 
-  /** Only validates the arguments, as Redis does. Reply buffers are shared and never resized. */
+  /**
+   * Implements DEBUG REPLYBUFFER. It validates the arguments as Redis does, but has no effect,
+   * because reply buffers are shared and never resized.
+   */
   private static void replyBuffer(Call call) {
     String time = call.text(3).toLowerCase(Locale.ROOT);
     switch (call.text(2).toLowerCase(Locale.ROOT)) {

@@ -27,7 +27,7 @@ final class DebugInsides {
 
   private DebugInsides() {}
 
-  /** {@code HTSTATS db}. */
+  /** Implements {@code DEBUG HTSTATS db}. */
   static void database(Call call) {
     long index = call.longArgument(2);
     if (index < 0 || index >= call.keyspace().databases()) {
@@ -42,7 +42,7 @@ final class DebugInsides {
             + table(database.expiring()));
   }
 
-  /** {@code HTSTATS-KEY key}. */
+  /** Implements {@code DEBUG HTSTATS-KEY key}. */
   static void value(Call call) {
     long entry = entry(call);
     String encoding = call.keyspace().inspection().encodingName(entry);

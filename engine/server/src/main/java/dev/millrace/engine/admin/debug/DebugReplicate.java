@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * locally.
  *
  * <p>The AOF is the replication stream, so the command is also replayed at startup. Unlike Redis,
- * we therefore reject commands that could not be replayed or that act on the server instead of its
- * data.
+ * Millrace therefore accepts only write and publish commands. Other commands could fail on replay,
+ * or would act on the server instead of its data.
  *
  * <p>Owned by: executor thread.
  */

@@ -16,15 +16,17 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * Computes the order-independent DEBUG DIGEST of a dataset from its RDB. To locate differences, it
- * also computes a digest for each of {@value #PARTS} partitions, and for each key in selected
- * partitions. These finer digests also cover key and field expiry times and consumer groups. A
- * key's partition is the low bits of its CRC-32C.
+ * Computes a dataset's DEBUG DIGEST from its RDB, independent of key order.
+ *
+ * <p>To help locate differences, keys are divided into {@value #PARTS} partitions by the low bits
+ * of their CRC-32C. Each partition gets its own digest, and so does each key in selected
+ * partitions. Unlike DEBUG DIGEST, these digests also cover consumer groups and the expiry times of
+ * keys and fields.
  *
  * <p>Owned by: one thread; any thread may read the finished result.
  */
 public final class RdbDigest implements RdbVisitor {
-  /** Number of partitions. */
+  /** The number of partitions into which keys are hashed. */
   public static final int PARTS = 4096;
 
   private static final byte[] NOTHING = new byte[Sha1Mix.BYTES];

@@ -27,7 +27,10 @@ final class Sha1Mix {
     combine(digest, sha1.digest(with));
   }
 
-  /** Merges in another digest that was built with {@link #xor} only. */
+  /**
+   * XORs another digest into this one. The other digest must have been built with {@link #xor}
+   * only.
+   */
   static void combine(byte[] digest, byte[] other) {
     for (int i = 0; i < BYTES; i++) {
       digest[i] ^= other[i];

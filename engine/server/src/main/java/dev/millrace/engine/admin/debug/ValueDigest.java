@@ -15,15 +15,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Computes the digest of a collection from its RDB serialization, which, unlike the in-memory
- * layout, is the same on all servers. Element order matters only for lists and streams.
+ * Computes the digest of a collection from its RDB serialization. Unlike the in-memory layout, that
+ * serialization is the same on all servers. Element order matters only for lists and streams.
  *
  * <ul>
- *   <li>list: each element is mixed in, first to last;
- *   <li>set: each member is XORed in;
- *   <li>sorted set, hash: each member is mixed with its score ({@code %.17g}), and each field with
- *       its value and, if it expires, {@code !!hexpire!!}; these digests are XORed in;
- *   <li>stream: each entry's ID is mixed in as {@code ms.seq}, then its fields and values.
+ *   <li>List: each element is mixed in, first to last.
+ *   <li>Set: each member is XORed in.
+ *   <li>Sorted set: the digest of each member and its score ({@code %.17g}) is XORed in.
+ *   <li>Hash: the digest of each field and its value is XORed in. That digest includes {@code
+ *       !!hexpire!!} if the field expires.
+ *   <li>Stream: each entry's ID is mixed in as {@code ms.seq}, then its fields and values.
  * </ul>
  *
  * <p>Field expiry times and consumer groups go into a separate digest.
@@ -53,9 +54,9 @@ final class ValueDigest {
   }
 
   /**
-   * The digest of the data that the last {@link #value} call left out: field expiry times, consumer
-   * groups, consumers and pending entries. Consumer seen times are excluded, because they differ
-   * between servers.
+   * Returns a second digest for the last {@link #value} call. It covers what Redis's digest omits:
+   * field expiry times, consumer groups, consumers and pending entries. Consumer seen times are
+   * excluded, because they differ between servers.
    */
   byte[] beside() {
     return beside.clone();
@@ -122,7 +123,7 @@ final class ValueDigest {
     }
   }
 
-  /** A module value is a type ID followed by tagged fields, terminated by tag 0. */
+  /** Hashes a module value: a type ID followed by tagged fields, terminated by tag 0. */
   private void module(byte[] digest, ValueSource from) throws IOException {
     from.number();
     for (int kind = (int) from.length(); kind != 0; kind = (int) from.length()) {
@@ -158,7 +159,8 @@ final class ValueDigest {
   }
 
   /**
-   * A field's expiry is stored as its offset from the earliest expiry plus 1; 0 means no expiry.
+   * Adds a hash's fields to the digest. Each field expiry is stored as (time - earliest expiry +
+   * 1), or 0 for no expiry.
    */
   private void hash(byte[] digest, ValueSource from, long firstExpiry) throws IOException {
     for (long fields = from.length(); fields > 0; fields--) {
@@ -229,7 +231,7 @@ final class ValueDigest {
     sha1.xor(digest, one);
   }
 
-  /** Each stream node is a big-endian master ID followed by a listpack. */
+  /** Hashes a stream's nodes. Each node is a big-endian master ID followed by a listpack. */
   private void stream(byte[] digest, ValueSource from) throws IOException {
     for (long nodes = from.length(); nodes > 0; nodes--) {
       from.string();
@@ -242,11 +244,12 @@ final class ValueDigest {
   }
 
   /**
-   * Hashes the rest of a stream after its nodes: the counters, then the groups regardless of order.
+   * Hashes the stream data that follows the nodes: the counters and the consumer groups. Group
+   * order does not affect the result.
    */
   private void groups(int rdbType, ValueSource from) throws IOException {
-    // Length and last ID; newer formats add the first ID, the max deleted ID and the entries-added
-    // count.
+    // Hash the stream's length and last ID. Newer formats add the first ID, the max deleted ID and
+    // the entries-added count.
     mixNumbers(beside, from, rdbType == 15 ? 3 : 8);
     byte[] all = new byte[Sha1Mix.BYTES];
     for (long groups = from.length(); groups > 0; groups--) {
@@ -284,8 +287,10 @@ final class ValueDigest {
   }
 
   /**
-   * Master entry: live count, deleted count, field count, fields, 0. Each entry: flags, ms and seq
-   * deltas, either the values alone or a field count with field/value pairs, and an element count.
+   * Hashes the live entries of one stream listpack. The listpack starts with the master entry: live
+   * count, deleted count, field count, field names and 0. Each later entry has flags, ID deltas (ms
+   * and seq), its content and an element count. The content is either the values alone, or a field
+   * count with field/value pairs.
    */
   private void streamNode(byte[] digest, long lp, long ms, long seq) {
     int at = Listpack.first(lp);

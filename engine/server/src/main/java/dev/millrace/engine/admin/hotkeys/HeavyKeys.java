@@ -8,10 +8,12 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * The keys with the largest sums of weights, in bounded memory (L7): the Space-Saving algorithm in
- * each bucket of a hash table. A key that finds its bucket full can replace the lightest one and
- * inherit its weight, so a key that becomes hot late still gets in. Only the weight since then is
- * reported, so a figure is never too high. Keys are told apart by their hashes.
+ * Tracks the keys with the highest total weight (CPU time or bytes), in bounded memory (law L7).
+ * Each bucket of a hash table runs the Space-Saving algorithm.
+ *
+ * <p>When a bucket is full, a new key can replace the lightest key and inherit its weight. This
+ * lets a key that becomes hot later still be tracked. The inherited weight is not reported, so
+ * results are never overestimated. Keys are identified by their hashes.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,7 +42,8 @@ final class HeavyKeys {
   void add(long hash, long address, int length, long weight) {
     total += weight;
     int first = ((int) hash & (BUCKETS - 1)) * WAYS;
-    // The way is in the lowest bits, so that finding the lightest takes no unpredictable branch.
+    // Pack each entry's index into the low bits of its weight, so that Math.min finds the lightest
+    // entry without an unpredictable branch.
     long lightest = Long.MAX_VALUE;
     for (int way = 0; way < WAYS; way++) {
       if (hashes[first + way] == hash) {
@@ -49,8 +52,8 @@ final class HeavyKeys {
       }
       lightest = Math.min(lightest, weights[first + way] * WAYS + way);
     }
-    // Replacing is the expensive part. A light command does so only by chance, which a hot key soon
-    // has.
+    // Replacing a tracked key is expensive, so a low-weight command does it only with a small
+    // probability. A hot key has so many commands that it still gets in soon.
     if (weight * ADMISSION_ODDS < lightest / WAYS && random.nextInt(ADMISSION_ODDS) != 0) {
       return;
     }
@@ -85,7 +88,7 @@ final class HeavyKeys {
     return weights[entry] - inherited[entry];
   }
 
-  /** A long name is shortened as in SLOWLOG. */
+  /** Returns a tracked key's name. A long name is truncated as in SLOWLOG. */
   private String name(int entry) {
     int kept = Math.min(lengths[entry], NAME_BYTES_MAX);
     String name = new String(names[entry], 0, kept, StandardCharsets.ISO_8859_1);

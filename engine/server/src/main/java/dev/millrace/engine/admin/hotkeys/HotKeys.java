@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HOTKEYS command. It uses the durations and reply sizes that the dispatcher takes anyway, so
- * it reads no clock.
+ * The HOTKEYS command. It reuses the durations and reply sizes that the dispatcher already
+ * measures, so tracking needs no extra clock reads.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,14 +33,22 @@ public final class HotKeys implements CommandGroup, Periodic {
   private final Supplier<@Nullable SlotCheck> cluster;
   private @Nullable Measurement measurement;
 
-  /** Observes the commands that see {@code running}; {@code cluster} gives null outside one. */
+  /**
+   * Creates the command.
+   *
+   * @param running the shared call context, which supplies each command's reply size
+   * @param cluster supplies null if this server is not a cluster node
+   */
   public HotKeys(Environment environment, Call running, Supplier<@Nullable SlotCheck> cluster) {
     this.environment = environment;
     this.running = running;
     this.cluster = cluster;
   }
 
-  /** Charges a finished command to its keys. A script is charged to the keys that it declares. */
+  /**
+   * Attributes the cost of a finished command to its keys. For a script, these are its declared
+   * keys.
+   */
   public void ran(Request request, Command command, long nanos) {
     if (measurement != null && measurement.isActive()) {
       measurement.add(request, command, nanos, request.sentBytes() + running.replyBytes());
@@ -54,7 +62,10 @@ public final class HotKeys implements CommandGroup, Periodic {
     }
   }
 
-  /** The section of INFO. The time of the tracking itself would take a clock read, and is 0. */
+  /**
+   * Returns the Hotkeys section of INFO. The CPU time spent on tracking is reported as 0, because
+   * measuring it would need a clock read.
+   */
   public InfoSection section() {
     return InfoSection.of(
         "Hotkeys",
@@ -138,7 +149,7 @@ public final class HotKeys implements CommandGroup, Periodic {
     return named(name, summary)
         .flags(CommandFlag.ADMIN, CommandFlag.NOSCRIPT)
         .handledBy(call -> {
-          tick(call.serverMillis()); // an idle server ticks only once a second
+          tick(call.serverMillis()); // check DURATION, as an idle server ticks only once a second
           handler.run(call);
         });
   }

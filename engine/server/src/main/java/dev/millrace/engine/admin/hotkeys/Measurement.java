@@ -18,8 +18,8 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was measured since one HOTKEYS START. As in Redis, only commands with keys count, and a
- * command's cost is divided equally among its keys.
+ * The results of one tracking session, begun by HOTKEYS START. As in Redis, only commands with keys
+ * are counted, and a command's cost is divided equally among its keys.
  *
  * <p>Owned by: executor thread.
  */
@@ -35,7 +35,8 @@ final class Measurement {
   private final Reading start;
   private @Nullable Reading end;
 
-  // The state of a command with several keys is in fields, so that no lambda is allocated for it.
+  // Working state for a multi-key command. It is kept in fields to avoid allocating a capturing
+  // lambda per command.
   private final Cost share = new Cost();
   private int keys;
   private int lastKey;
@@ -102,7 +103,10 @@ final class Measurement {
     }
   }
 
-  /** Adds a command to the totals, and returns whether its keys are to be charged. */
+  /**
+   * Adds a command's cost to the totals. Returns whether the command passes the SLOTS and SAMPLE
+   * filters, and so counts toward its keys.
+   */
   private boolean tally(long keyHash, long nanos, long bytes) {
     all.add(nanos, bytes);
     if (options.slots() != null && !options.slots().get(SlotHashing.slotOf(keyHash))) {

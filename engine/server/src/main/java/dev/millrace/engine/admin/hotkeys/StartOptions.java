@@ -66,7 +66,10 @@ record StartOptions(
         slots);
   }
 
-  /** As in Redis, an unknown metric is ignored if the other one is known. */
+  /**
+   * Parses the METRICS list. As in Redis, an unknown metric is ignored if the list also has a valid
+   * one.
+   */
   private static List<String> metrics(Call call) {
     if (call.argc() < FIRST_METRIC || !call.keyword(2).equals("metrics")) {
       throw new CommandError("ERR METRICS parameter is required");

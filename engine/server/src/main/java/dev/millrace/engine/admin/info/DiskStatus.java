@@ -7,8 +7,8 @@ package dev.millrace.engine.admin.info;
  * @param unsyncedBytes bytes that a power failure would lose
  * @param durableLagMillis age of the oldest unsynced byte
  * @param badFiles number of files found missing or corrupt
- * @param needsRepair whether a restart would need a bad file
- * @param doubts number of commands loaded although a power cut may have corrupted them
+ * @param needsRepair whether a file needed for a restart is missing or corrupt
+ * @param doubts number of loaded commands that a power failure may have corrupted
  */
 public record DiskStatus(
     long unwrittenBytes,

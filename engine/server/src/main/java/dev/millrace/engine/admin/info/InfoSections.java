@@ -32,7 +32,10 @@ public final class InfoSections {
 
   private InfoSections() {}
 
-  /** The sections that a server of this mode shows; CPU, Modules and Cluster are added here. */
+  /**
+   * Returns the INFO sections for this server mode, in order. Adds the CPU, Modules and Cluster
+   * sections to those given.
+   */
   public static List<InfoSection> inOrder(
       Config config, List<RedisModuleName> modules, List<InfoSection> brought) {
     List<InfoSection> all = new ArrayList<>(brought);

@@ -32,7 +32,10 @@ public record KeyspaceInfo(Keyspace keyspace, RedisVersion version) {
     }
   }
 
-  /** Omitted when 0, because some scripts parse {@code avg_ttl} up to the end of the line. */
+  /**
+   * Formats the {@code subexpiry} field. It is omitted when 0, because some scripts expect {@code
+   * avg_ttl} to end the line.
+   */
   private String subexpiry(Database database) {
     long hashes = database.withExpiringFields();
     return version.isRedis70() || hashes == 0 ? "" : ",subexpiry=" + hashes;

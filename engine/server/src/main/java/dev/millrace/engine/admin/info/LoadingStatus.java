@@ -1,7 +1,8 @@
 package dev.millrace.engine.admin.info;
 
 /**
- * Progress of the current, or else the last, load of a dataset from a master.
+ * The progress of loading a dataset from a master. If no load is running, it describes the most
+ * recent one.
  *
  * @param blocking whether commands are rejected during the load
  * @param async whether the old dataset is served during the load

@@ -3,9 +3,9 @@ package dev.millrace.engine.admin.info;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks used memory and its sampled peak. Call {@link #look} periodically. The Java heap is
- * reported separately: like code, it is program overhead, and its usage depends more on the last GC
- * than on the data.
+ * Tracks used memory and its sampled peak. Call {@link #look} periodically. The Java heap is not
+ * included, but reported separately. It is runtime overhead, and its usage depends more on the last
+ * GC than on the data.
  *
  * <p>Owned by: executor thread.
  */
@@ -50,7 +50,7 @@ public final class MemoryPeak {
     return peakMillis;
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Resets the peak, for CONFIG RESETSTAT. */
   public void reset() {
     peakBytes = 0;
   }

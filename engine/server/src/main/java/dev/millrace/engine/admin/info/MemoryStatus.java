@@ -5,7 +5,10 @@ public interface MemoryStatus {
   /** Off-heap memory of keys, values and their tables. */
   long datasetBytes();
 
-  /** The part of {@link #reservedBytes} that is in use: the dataset, and names kept for clients. */
+  /**
+   * The part of {@link #reservedBytes} that is in use. Besides the dataset, it includes names
+   * stored for clients, such as watched keys.
+   */
   default long allocatedBytes() {
     return datasetBytes();
   }

@@ -5,7 +5,7 @@ package dev.millrace.engine.admin.info;
  * available.
  */
 public interface PersistenceStatus {
-  /** Whether a save is under way, to the RDB file or for replicas. */
+  /** Whether a snapshot is being written, either to the RDB file or for replicas. */
   boolean isSaving();
 
   /** Time of the last complete save, in Unix milliseconds. */
@@ -17,7 +17,7 @@ public interface PersistenceStatus {
   /** Number of consecutive failed saves. */
   long saveFailuresInARow();
 
-  /** Number of consecutive failures to write an AOF base. */
+  /** Number of consecutive failures to write an AOF base snapshot. */
   long baseFailuresInARow();
 
   /** Duration of the last save. */
@@ -26,7 +26,9 @@ public interface PersistenceStatus {
   /** Start time of the current save. */
   long saveStartedMillis();
 
-  /** Keys processed by the current save or AOF base write; 0 if none is running. */
+  /**
+   * Keys processed so far by the running RDB save or AOF base snapshot; 0 if neither is running.
+   */
   long keysProcessed();
 
   /** Number of changes since the last save. */
@@ -38,37 +40,39 @@ public interface PersistenceStatus {
   /** Number of expired keys skipped during the last load. */
   long lastLoadKeysExpired();
 
-  /** Number of saves since the start. */
+  /** Number of RDB saves since startup. */
   long saves();
 
   /** Whether the AOF is enabled. */
   boolean isLogOn();
 
-  /** Whether an AOF base is being written. */
+  /** Whether an AOF base snapshot is being written. */
   boolean isTakingBase();
 
-  /** Whether an AOF base will be written after the current snapshot. */
+  /** Whether an AOF base snapshot is scheduled to start after the running snapshot. */
   boolean isBaseScheduled();
 
-  /** Time taken to write the last AOF base. */
+  /** Time taken to write the last AOF base snapshot. */
   long lastBaseDurationMillis();
 
-  /** Start time of the current AOF base write. */
+  /** Start time of the running AOF base snapshot. */
   long baseStartedMillis();
 
-  /** Whether the last AOF base was written successfully. */
+  /** Whether the last AOF base snapshot was written successfully. */
   boolean lastBaseOk();
 
-  /** Number of AOF bases since startup. */
+  /** Number of AOF base snapshots since startup. */
   long bases();
 
   /** Whether the AOF is accepting writes. */
   boolean lastLogWriteOk();
 
-  /** Bytes that a restart would read: base and segments after it. */
+  /**
+   * The AOF bytes that a restart would read: the newest base snapshot and the segments after it.
+   */
   long logBytes();
 
-  /** Bytes of the newest base. */
+  /** The size of the newest AOF base snapshot. */
   long baseBytes();
 
   /** AOF disk health and lag. */

@@ -6,9 +6,10 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * CPU time of the process, of its children and of the calling thread, from getrusage(2). The struct
- * begins with two timevals, user and system, each two 64-bit words: seconds and microseconds; the
- * fifth word is the largest resident size in kilobytes.
+ * Reads the CPU time of the process, its children or the calling thread with getrusage(2).
+ *
+ * <p>The first five 64-bit words of {@code struct rusage} are used: user time (seconds,
+ * microseconds), system time (seconds, microseconds), and the peak resident size in kilobytes.
  */
 public final class ProcessFigures {
   private static final long RUSAGE_BYTES = 256;

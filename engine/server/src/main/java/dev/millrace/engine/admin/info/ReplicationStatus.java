@@ -5,8 +5,8 @@ import java.util.List;
 /** Supplies the values for INFO REPLICATION. Called on the executor thread. */
 public interface ReplicationStatus {
   /**
-   * The INFO field with the number of IDs in {@code MILLRACE HISTORY}. Redis and Valkey do not have
-   * it.
+   * The name of the INFO field that counts the replication IDs in {@code MILLRACE HISTORY}. Redis
+   * and Valkey do not have this field.
    */
   String IDS_FIELD = "master_replids_known";
 
@@ -19,7 +19,10 @@ public interface ReplicationStatus {
   /** The value of the {@code slaveN} field for each connected replica. */
   List<String> replicas();
 
-  /** How many replicas count for {@code min-replicas-to-write}; -1 while that is off. */
+  /**
+   * The number of replicas that count toward {@code min-replicas-to-write}; -1 if that setting is
+   * disabled.
+   */
   int goodReplicas();
 
   /** The value of {@code master_failover_state}. */
@@ -37,12 +40,15 @@ public interface ReplicationStatus {
   /** The offset up to which the previous replication ID is valid, or -1. */
   long secondOffset();
 
-  /** First byte that the backlog holds, counted from 1; 0 without a backlog. */
+  /** The 1-based replication offset of the first byte in the backlog; 0 without a backlog. */
   long backlogFirstByte();
 
   /** Bytes that the backlog holds. */
   long backlogBytes();
 
-  /** Writes the extra fields about serving replicas from the AOF, which follow Redis's fields. */
+  /**
+   * Writes the Millrace-specific fields about serving replicas from the AOF. They come after the
+   * standard Redis fields.
+   */
   void writeLog(InfoWriter out);
 }

@@ -11,7 +11,10 @@ import java.util.function.LongSupplier;
 public record ServerInfo(Config config, ServerStatus server, LongSupplier clockMillis) {
   private static final long LRU_CLOCK_MAX = (1 << 24) - 1;
 
-  /** Initialized lazily on the first INFO, because it reads several files in /proc. */
+  /**
+   * Holds facts about this process. It is initialized lazily on the first INFO, because that reads
+   * several files in /proc.
+   */
   private static final class ThisProcess {
     static final long ID = ProcessHandle.current().pid();
     static final String EXECUTABLE = ProcessHandle.current().info().command().orElse("");
@@ -74,7 +77,10 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     }
   }
 
-  /** The numbers are fixed, as in Redis: 0 is TCP, 1 the Unix socket, 2 TLS. */
+  /**
+   * Writes the {@code listenerN} fields. As in Redis, N is 0 for TCP, 1 for the Unix socket and 2
+   * for TLS.
+   */
   private void writeListeners(InfoWriter out) {
     String addresses = ",bind=" + String.join(",bind=", config.network.bind.value());
     if (config.network.port.value() != 0) {

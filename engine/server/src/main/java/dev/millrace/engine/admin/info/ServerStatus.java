@@ -69,7 +69,7 @@ public interface ServerStatus {
   /** Number of snapshots started since startup or CONFIG RESETSTAT. */
   long cuts();
 
-  /** How long starting the last snapshot blocked the executor, in nanoseconds. */
+  /** How long the executor was blocked while starting the last snapshot, in nanoseconds. */
   long lastCutNanos();
 
   /** Number of cluster bus connections. */

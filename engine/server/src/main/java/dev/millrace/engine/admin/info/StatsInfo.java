@@ -165,7 +165,7 @@ public final class StatsInfo {
     out.field("expired_keys_active", keys.activelyExpiredKeys());
     out.field("expired_subkeys_active", keys.activelyExpiredFields());
     out.field("client_query_buffer_limit_disconnections", statistics.queryBufferDisconnections());
-    // Only SCRIPT FLUSH removes a script.
+    // Scripts are never evicted; only SCRIPT FLUSH removes them.
     out.field("evicted_scripts", 0);
     out.field(
         "client_output_buffer_limit_disconnections",

@@ -6,8 +6,8 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The last commands whose duration, request size or reply size reached a threshold. The number of
- * entries is bounded (L7).
+ * Keeps the most recent commands whose duration, request size or reply size reached a threshold.
+ * The number of entries is bounded (law L7).
  *
  * <p>Owned by: executor thread.
  */

@@ -43,9 +43,12 @@ final class LatencyGraph {
     return text.toString();
   }
 
-  /** The top of a column is {@code #} when it is full, else {@code o} or {@code _}. */
+  /**
+   * Returns the character for one cell of the graph. A column ends in {@code #} if its top cell is
+   * full, otherwise in {@code o} or {@code _}.
+   */
   private static char mark(long height, long range, int row) {
-    // Eight steps: each row has an upper and a lower half.
+    // Scale the height to eight levels, two per row.
     long steps = height * ROWS * 2 / range;
     long inRow = steps - row * 2L;
     if (inRow > 2 || (inRow == 2 && row < ROWS - 1 && steps > row * 2L + 2)) {

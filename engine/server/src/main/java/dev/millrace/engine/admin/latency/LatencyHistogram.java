@@ -86,8 +86,8 @@ public final class LatencyHistogram {
       if (inRow > 0) {
         cumulative += inRow;
         told++;
-        // Use Redis's bucket label, which is 1/128 higher, because monitoring tools match buckets
-        // by label.
+        // Label the bucket as Redis does, 1/128 above the power of two, because monitoring tools
+        // match buckets by label.
         long power = 1L << (UNIT_BITS + row);
         visitor.count((power + power / 128 - 1) / 1000, cumulative);
       }

@@ -15,9 +15,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the last 160 samples of each event that took at least {@code latency-monitor-threshold}
- * and, with {@code latency-tracking}, a histogram per command. Memory is bounded (L7) because the
- * event names are a small fixed set.
+ * Records latency events that reach {@code latency-monitor-threshold}, keeping the last 160 samples
+ * per event. With {@code latency-tracking}, it also keeps a histogram per command. Memory is
+ * bounded (law L7), because the event names are a small fixed set.
  *
  * <p>Owned by: executor thread.
  */

@@ -55,7 +55,10 @@ public final class MonitorDeclarations {
     return slowlogEntries().arguments(Argument.of("count", "integer").optional());
   }
 
-  /** GET without its arguments, which differ between SLOWLOG and COMMANDLOG. */
+  /**
+   * Declares the GET subcommand shared by SLOWLOG and COMMANDLOG. The caller adds the arguments,
+   * because they differ.
+   */
   static Command.Builder slowlogEntries() {
     return Command.named("get")
         .since("2.2.12")

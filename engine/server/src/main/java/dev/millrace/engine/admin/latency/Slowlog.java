@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Records commands in the slow log and in Valkey's large-request and large-reply logs. Arguments
- * are truncated (L7) and secrets are redacted.
+ * are truncated to bound memory (law L7), and secrets are redacted.
  *
  * <p>Owned by: executor thread.
  */
@@ -61,7 +61,10 @@ public final class Slowlog implements CallObserver {
     }
   }
 
-  /** A script's requests and replies do not cross the network, so their size does not matter. */
+  /**
+   * Logs a command called by a script only if it is slow. Its request and reply sizes are ignored,
+   * because they do not cross the network.
+   */
   @Override
   public void ranInScript(Client client, Request request, Command command, long nanos) {
     logIfSlow(client, request, command, nanos);

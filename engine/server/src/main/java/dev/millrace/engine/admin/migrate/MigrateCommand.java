@@ -30,14 +30,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * MIGRATE: moves keys to another server. They are dumped on the executor, sent by another thread
- * while the caller waits (law L6), and deleted once the target has acknowledged them. Meanwhile
- * they are locked ({@link MigratingKeys}).
+ * MIGRATE: moves keys to another server. The executor serializes the keys, and another thread sends
+ * them while the client waits (law L6). The keys are deleted once the target has acknowledged them,
+ * and stay locked until then ({@link MigratingKeys}).
  *
  * <p>Owned by: executor thread.
  */
 public final class MigrateCommand implements CommandGroup {
-  /** Deletes keys as DEL does, effects and events included. */
+  /** Deletes keys as DEL does, including replication and keyspace notifications. */
   @FunctionalInterface
   public interface Deletion {
     void delete(int database, List<byte[]> keys);
@@ -271,7 +271,10 @@ public final class MigrateCommand implements CommandGroup {
         });
   }
 
-  /** Returns the error for the caller, or null. */
+  /**
+   * Deletes the keys that the target acknowledged. Returns the error reply for the client, or null
+   * on success.
+   */
   private @Nullable String deleteArrived(Running running, Outcome outcome) {
     if (running.toDelete().isEmpty() || outcome.arrived().isEmpty()) {
       return outcome.refusal();

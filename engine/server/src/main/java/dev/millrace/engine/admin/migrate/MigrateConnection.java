@@ -7,10 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to a MIGRATE target. A watchdog closes it after {@value #IDLE_MILLIS} ms idle, or if
- * the target stops reading; socket writes have no timeout, so the keys would otherwise stay locked.
+ * A connection to a MIGRATE target. A watchdog closes the connection after {@value #IDLE_MILLIS} ms
+ * idle, or if the target stops reading. Socket writes have no timeout, so without the watchdog a
+ * stalled target would keep the keys locked.
  *
- * <p>Threads: the thread that runs the exchange, and the watchdog.
+ * <p>Threads: the thread that does MIGRATE's network I/O, and the watchdog.
  */
 final class MigrateConnection implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MigrateConnection.class);

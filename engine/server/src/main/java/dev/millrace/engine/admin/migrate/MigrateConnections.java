@@ -16,13 +16,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches up to {@value #KEPT_MAX} MIGRATE connections between calls.
  *
- * <p>Owned by: the thread that runs MIGRATE's exchanges.
+ * <p>Owned by: the thread that does MIGRATE's network I/O.
  */
 public final class MigrateConnections {
   private static final int KEPT_MAX = 64;
   private static final int BUFFER_BYTES = 64 * 1024;
 
-  /** A connection is reused only for an equal target, so no call inherits another's login. */
+  /**
+   * The cache key of a connection. It includes the credentials, so that a MIGRATE never reuses a
+   * connection authenticated as someone else.
+   */
   record Target(
       String host, String port, int timeoutMillis, List<String> credentials, long database) {}
 

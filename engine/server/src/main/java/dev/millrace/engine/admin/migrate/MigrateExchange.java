@@ -14,9 +14,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of one MIGRATE: filled on the executor, then run once by another thread. On a new
- * connection AUTH and SELECT must succeed before the first key is sent, so that no key lands in the
- * wrong database. Values stay off-heap until the exchange is closed.
+ * The requests that one MIGRATE sends to its target. The executor adds the keys, and another thread
+ * then sends them once. On a new connection, AUTH and SELECT must succeed before the first key is
+ * sent, so that no key lands in the wrong database. Values stay off-heap until this object is
+ * closed.
  */
 final class MigrateExchange implements AutoCloseable {
   static final String NOT_CONNECTED = "IOERR error or timeout connecting to the client";
@@ -24,7 +25,10 @@ final class MigrateExchange implements AutoCloseable {
   private static final String NOT_READ = "IOERR error or timeout reading to target instance";
   private static final int CHUNK_BYTES = 64 * 1024;
 
-  /** Requests per round trip. Their replies fit into a socket buffer, so writes cannot deadlock. */
+  /**
+   * The maximum number of pipelined requests. This many replies fit into a socket buffer, so
+   * writing the requests cannot deadlock.
+   */
   private static final int PIPELINED_MAX = 256;
 
   /**
@@ -116,7 +120,8 @@ final class MigrateExchange implements AutoCloseable {
   }
 
   /**
-   * Returns false if the target had closed the cached connection, so the caller should reconnect.
+   * Sends the keys over a cached connection. Returns false if the target had already closed it; the
+   * caller should then reconnect.
    */
   private boolean sendOnKept(MigrateConnection connection) {
     try {

@@ -3,8 +3,8 @@ package dev.millrace.engine.command.bitmap;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Combines two strings bit by bit. Whole blocks pass through an array: the JIT compiler uses vector
- * instructions only where it can tell that a loop's stores do not overlap its loads.
+ * Combines two strings bit by bit. Results go through a temporary array, one block at a time. This
+ * lets the JIT compiler vectorize the loops, because it can prove that stores do not overlap loads.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,7 +21,7 @@ final class BitCombiner {
 
   private final long[] block = new long[WORDS];
 
-  /** The result may replace either operand. */
+  /** Applies the operation to two byte ranges. The result may overwrite either operand. */
   void combine(Operation operation, long a, long b, long result, long bytes) {
     long at = 0;
     for (; bytes - at >= BLOCK_BYTES; at += BLOCK_BYTES) {

@@ -238,7 +238,10 @@ final class BitFieldCommands implements CommandGroup {
     call.changed(grows ? Math.max(1, changes) : changes);
   }
 
-  /** SET or INCRBY; returns 1 when that counts as a change. */
+  /**
+   * Runs one SET or INCRBY operation. Returns 1 if it counts as a change to the dataset, otherwise
+   * 0.
+   */
   private int put(Call call, int at, long entry, FieldType.Overflow overflow, boolean hasGrown) {
     long address = Entry.valueAddress(entry);
     long length = Entry.valueLength(entry);

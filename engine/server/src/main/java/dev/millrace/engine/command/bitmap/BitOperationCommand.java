@@ -174,7 +174,10 @@ final class BitOperationCommand implements CommandGroup {
     return longest;
   }
 
-  /** The result buffer is followed by scratch space for formatting an integer, and then for ONE. */
+  /**
+   * Computes the BITOP result. The memory after the result is scratch space: first for formatting
+   * an integer source, then for the ONE operation.
+   */
   private void combine(Kind kind, int count, long result, long length) {
     switch (kind) {
       case AND -> fold(Operation.AND, 0, count, result, length);

@@ -55,7 +55,8 @@ final class Bits {
     while (current == (skipped & 0xff)) {
       at++;
       if (lastByte - at >= Long.BYTES && Memory.getLong(address + at) == skipped) {
-        // Find the end of the run by comparing the buffer with itself shifted by one word.
+        // Skip the run of all-0 or all-1 bytes. Its end is found by comparing the buffer with
+        // itself, shifted by 8 bytes.
         long compared = lastByte + 1 - at - Long.BYTES;
         long same = Memory.mismatch(address + at, address + at + Long.BYTES, compared);
         at += Long.BYTES + (same < 0 ? compared : same);
@@ -70,7 +71,9 @@ final class Bits {
     return position <= last ? position : -1;
   }
 
-  /** A field of up to 64 bits as an unsigned number; bits beyond the string's end are 0. */
+  /**
+   * Reads a bit field of up to 64 bits as an unsigned number. Bits beyond the string's end are 0.
+   */
   static long field(long address, long length, long offset, int bits) {
     long value = 0;
     long at = offset;

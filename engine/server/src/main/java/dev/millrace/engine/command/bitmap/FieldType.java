@@ -73,14 +73,15 @@ final class FieldType {
       return increment > 0 ? 1 : -1;
     }
     if (type < 0) {
-      // If the value is so negative that max - value overflows, Redis treats it as too high.
+      // Match a Redis quirk: a value so negative that (max - value) overflows counts as above the
+      // maximum.
       if (increment == 0 && sum < 0 && max(type) - sum < 0) {
         return bits(type) < Long.SIZE ? 1 : 0;
       }
       return sum > max(type) ? 1 : sum < min(type) ? -1 : 0;
     }
-    // A negative value given to SET is treated as a large unsigned value; one reached by INCRBY is
-    // an underflow.
+    // For unsigned types, SET treats a negative value as a huge unsigned number. A negative INCRBY
+    // result is an underflow.
     boolean isAbove = increment == 0 ? Long.compareUnsigned(sum, max(type)) > 0 : sum > max(type);
     return isAbove ? 1 : sum < 0 ? -1 : 0;
   }

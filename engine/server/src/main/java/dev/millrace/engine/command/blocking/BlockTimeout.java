@@ -9,8 +9,8 @@ import dev.millrace.engine.protocol.Request;
 
 /**
  * Parses blocking timeouts: fractional seconds (BLPOP and related commands) or integer milliseconds
- * (XREAD). With {@code redis-version 7.0}, seconds that overflow when converted to milliseconds are
- * reported as negative.
+ * (XREAD). With {@code redis-version 7.0}, a timeout too large to convert to milliseconds gets the
+ * error "timeout is negative".
  */
 public final class BlockTimeout {
   private static final CommandError NOT_A_FLOAT =

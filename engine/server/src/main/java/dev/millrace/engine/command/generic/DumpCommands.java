@@ -183,10 +183,11 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Re-encodes a payload newer than Redis 7.0, which a replica running another version would
-   * reject. A hash with field expiry has no older format.
+   * Re-encodes a newer payload in Redis 7.0 format for propagation, because a replica on another
+   * version could reject the original. A hash with field expiry is left as is, because 7.0 has no
+   * format for it.
    *
-   * @return whether {@link #payload} now holds the value
+   * @return whether {@link #payload} now holds the re-encoded value
    */
   private boolean rewriteLaterPayload(Call call, long entry) {
     return payload.isOfLaterVersion()
@@ -230,7 +231,8 @@ final class DumpCommands implements CommandGroup {
     if (ttl == 0) {
       return Database.NO_EXPIRY;
     }
-    // In Redis an overflowing sum wraps into the past, so the key is not created. Match that.
+    // As in Redis, if now + TTL overflows, the expiry wraps into the past and the key is not
+    // created.
     return absolute ? ttl : Math.max(0, ttl + call.nowMillis());
   }
 
@@ -243,8 +245,8 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Stores the decoded value and returns its entry, or 0 if it is skipped. On failure the key is
-   * unchanged.
+   * Stores the decoded value and returns its entry. Returns 0 if the value is skipped as
+   * unsupported. On failure the key is unchanged.
    */
   private long replace(Call call, Database database, long old, long hash, long expireAt) {
     if (payload.isString()) {
@@ -309,7 +311,10 @@ final class DumpCommands implements CommandGroup {
     return 0;
   }
 
-  /** A client's RESTORE is never skipped. */
+  /**
+   * Returns the error message hint on how to skip unsupported values. Ordinary clients get no hint,
+   * because their RESTORE is never skipped.
+   */
   private static String hint(Call call, boolean absent) {
     return absent && call.client().isMasterOrInternal() ? " (" + SkippedData.HINT + ")" : "";
   }
@@ -320,12 +325,12 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Reports the unsupported type and key in the reply if {@code inReply}; otherwise logs them and
-   * returns Redis's error.
+   * Creates the error for an unsupported value type. If {@code inReply} is true, the error names
+   * the type and key. Otherwise they go to the server log, and the error is Redis's generic one.
    */
   private CommandError unsupported(Call call, String type, boolean inReply) {
     String key = call.request().text(1, KEY_SHOWN_BYTES).replaceAll("\\p{Cntrl}", ".");
-    // Use the log form of the key, because replies to the master are logged too.
+    // Redact the key as for the server log, because errors in commands from the master are logged.
     String named = type + ", in key \"" + UserData.forLog(key) + "\"";
     if (inReply) {
       return new CommandError(BAD_FORMAT.reply() + ": " + named);

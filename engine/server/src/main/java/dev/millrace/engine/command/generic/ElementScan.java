@@ -11,7 +11,10 @@ import dev.millrace.engine.struct.Element;
  * <p>Owned by: executor thread.
  */
 public final class ElementScan {
-  /** One scan step. It must call {@link #shows} for each element it visits. */
+  /**
+   * One scan step over a collection. Implementations must call {@link #shows} for each visited
+   * element.
+   */
   @FunctionalInterface
   public interface Step {
     /** Returns the next cursor, 0 at the end. */
@@ -68,7 +71,10 @@ public final class ElementScan {
     return !options.namesOnly();
   }
 
-  /** Counts a visited element and returns whether to write it to the reply in this pass. */
+  /**
+   * Counts a visited element, and returns whether to write it to the reply. Always false in the
+   * first pass, which only finds the next cursor.
+   */
   public boolean shows(Element element) {
     if (showing && !options.matches(element)) {
       return false;

@@ -198,8 +198,8 @@ final class ExpireCommands implements CommandGroup {
   }
 
   /**
-   * Propagates the command as PEXPIREAT. Like Redis, keeps the conditions, which also hold on
-   * replay.
+   * Propagates the command as PEXPIREAT. As in Redis, the NX/XX/GT/LT options are kept; they are
+   * also satisfied on replay.
    */
   private static void propagate(Call call, long at) {
     Effects effect = call.effect(call.argc());

@@ -169,8 +169,8 @@ final class ObjectCommands implements CommandGroup {
   }
 
   /**
-   * Redis does not share integers if maxmemory is set and the eviction policy needs per-value
-   * access data.
+   * Whether Redis would use shared integer objects. It does so unless maxmemory is set and the
+   * eviction policy needs per-value access data.
    */
   private boolean sharesNumbers(Keyspace keyspace) {
     if (!limitsMemory.getAsBoolean()) {

@@ -100,7 +100,7 @@ public final class ScanOptions {
     }
   }
 
-  /** NOVALUES of HSCAN, or Valkey's NOSCORES of ZSCAN. */
+  /** Whether the argument is HSCAN's NOVALUES option or ZSCAN's NOSCORES option (Valkey). */
   private static boolean asksForNamesOnly(Call call, int argument) {
     String command = call.command().name();
     if (!call.is(argument, NOVALUES)) {

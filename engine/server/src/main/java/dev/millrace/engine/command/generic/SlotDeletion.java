@@ -14,8 +14,8 @@ import java.util.BitSet;
 import java.util.stream.LongStream;
 
 /**
- * TRIMSLOTS (Redis 8.4) and CLUSTER FLUSHSLOT (Valkey 9), by which a master makes its replicas
- * delete all keys of some hash slots. They are accepted from a master and from the AOF only.
+ * TRIMSLOTS (Redis 8.4) and CLUSTER FLUSHSLOT (Valkey 9). A master sends these commands to make its
+ * replicas delete all keys in some hash slots. They are accepted only from a master or the AOF.
  *
  * <p>Owned by: executor thread.
  */
@@ -72,7 +72,10 @@ public final class SlotDeletion implements CommandGroup {
     delete(call, slots);
   }
 
-  /** CLUSTER SYNCSLOTS only reports a migration's progress; the keys come as ordinary writes. */
+  /**
+   * Accepts and ignores CLUSTER SYNCSLOTS. It only reports a migration's progress; the keys arrive
+   * as ordinary writes.
+   */
   public static void syncSlots(Call call) {
     requireMaster(call);
     call.reply().ok();
@@ -112,7 +115,10 @@ public final class SlotDeletion implements CommandGroup {
     }
   }
 
-  /** Used for a dataset without a slot index, such as one loaded by a tool. */
+  /**
+   * Deletes the keys of the given slots by scanning the database. Used if there is no slot index,
+   * as in a dataset loaded by a tool.
+   */
   private static void deleteByScan(Call call, Database database, BitSet slots) {
     long cursor = 0;
     do {
@@ -128,8 +134,8 @@ public final class SlotDeletion implements CommandGroup {
 
   private static void deleteEntry(Call call, Database database, long entry) {
     long hash = call.keyspace().hashOf(entry);
-    // Signal before deleting, while the key's bytes are valid. Watchers are only flagged here and
-    // run later.
+    // Report the change before deleting, while the key name is still in memory. This is safe,
+    // because affected clients are only flagged here and run later.
     call.keyChanged(database, Entry.keyAddress(entry), Entry.keyLength(entry), hash);
     database.delete(entry, hash);
     call.changed();

@@ -85,7 +85,7 @@ final class GeoArguments {
     shape.isBox = true;
   }
 
-  /** Reads the number of vertices and the vertices of a polygon; returns that number. */
+  /** Parses a polygon's vertex count and vertices, and returns the count. */
   int polygon(Call call, int argument, GeoShape shape) {
     long vertices = call.longArgument(argument, BAD_VERTEX_COUNT);
     if (vertices < 3 || vertices > (call.argc() - argument - 1) / 2) {

@@ -166,8 +166,8 @@ public final class GeoCommands implements CommandGroup {
   }
 
   /**
-   * Re-encodes the position, because a standard geohash uses the full latitude range from pole to
-   * pole.
+   * Converts a score to a standard geohash string. The position is re-encoded, because a standard
+   * geohash covers all latitudes from pole to pole.
    */
   private byte[] standardHash(double score) {
     long bits =

@@ -261,7 +261,7 @@ final class GeoDeclarations {
             .after("FROMLONLAT"));
   }
 
-  /** The area to search. A polygon, as in Valkey 9, takes no origin. */
+  /** Declares the search area argument. BYPOLYGON (Valkey 9) needs no FROMMEMBER or FROMLONLAT. */
   private static Argument shape(RedisVersion version) {
     Argument circle =
         Argument.block("circle", Argument.of("radius", "double").after("BYRADIUS"), unit());
@@ -285,7 +285,7 @@ final class GeoDeclarations {
     return Argument.oneOf("by", circle, box, polygon);
   }
 
-  /** Nearest or farthest first. */
+  /** Declares the ASC/DESC option: nearest or farthest first. */
   private static Argument order() {
     return Argument.oneOf("order", Argument.token("asc", "ASC"), Argument.token("desc", "DESC"))
         .optional();

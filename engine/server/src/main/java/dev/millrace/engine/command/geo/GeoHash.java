@@ -22,14 +22,17 @@ final class GeoHash {
 
   private GeoHash() {}
 
-  /** Returns the cell that contains a position, for a latitude range of ±{@code latitudeMax}. */
+  /**
+   * Returns the geohash cell that contains a position, for a latitude range of ±{@code
+   * latitudeMax}.
+   */
   static long encode(double longitude, double latitude, int steps, double latitudeMax) {
     double y = (latitude - -latitudeMax) / (latitudeMax - -latitudeMax) * (1L << steps);
     double x = (longitude - -LONGITUDE_MAX) / (LONGITUDE_MAX - -LONGITUDE_MAX) * (1L << steps);
     return spread((long) y) | spread((long) x) << 1;
   }
 
-  /** The score of a cell: its bits left-aligned to 52 bits. */
+  /** Converts a geohash cell to a sorted set score by left-aligning it to 52 bits. */
   static long score(long bits, int steps) {
     return bits << (2 * (STEPS_MAX - steps));
   }
@@ -82,8 +85,8 @@ final class GeoHash {
   }
 
   /**
-   * Increments or decrements one interleaved coordinate, filling the other bits so that the carry
-   * propagates.
+   * Increments or decrements one coordinate of an interleaved geohash. The other coordinate's bits
+   * are filled with ones, so that the carry passes through them.
    */
   private static long move(long own, long others, long mask, int steps, int by) {
     int unused = 64 - 2 * steps;

@@ -78,7 +78,7 @@ final class GeoPoints {
   }
 
   /**
-   * Sorts the points by distance. The sort is stable if all points are wanted.
+   * Sorts the points by distance. A full sort is stable; a partial sort is not.
    *
    * @param wanted number of leading points that must be sorted
    */

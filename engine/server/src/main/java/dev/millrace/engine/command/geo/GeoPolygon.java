@@ -41,7 +41,7 @@ final class GeoPolygon {
     sumZ += Math.sin(GeoDistance.radians(latitude));
   }
 
-  /** Longitude of the point that distances are measured from. */
+  /** The longitude of the polygon's centroid, from which distances are measured. */
   double middleLongitude() {
     return GeoDistance.degrees(Math.atan2(sumY, sumX));
   }

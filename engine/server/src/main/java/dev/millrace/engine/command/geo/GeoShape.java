@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class GeoShape {
-  /** The centre cell and its eight neighbours; the offsets below are in search order. */
+  /**
+   * The number of geohash cells searched: the centre cell and its eight neighbours. The arrays
+   * below give their offsets in search order.
+   */
   static final int CELLS = 9;
 
   private static final int[] EAST = {0, 0, 0, 1, -1, 1, -1, 1, -1};
@@ -18,7 +21,10 @@ final class GeoShape {
   /** Half the length of the equator in Web Mercator, in metres. */
   private static final double MERCATOR_MAX = 20037726.37;
 
-  /** Above these latitudes, cells are so narrow that larger cells are needed. */
+  /**
+   * Latitude thresholds, in degrees. Geohash cells get narrower toward the poles, so each threshold
+   * lowers the precision by one step.
+   */
   private static final double NARROW = 66;
 
   private static final double NARROWER = 80;
@@ -26,15 +32,15 @@ final class GeoShape {
   double longitude;
   double latitude;
 
-  /** Metres per length unit. */
+  /** Metres per unit of the command's distances (m, km, ft or mi). */
   double unit;
 
-  /** Box dimensions, in the length unit. */
+  /** The box dimensions, in the command's distance unit. */
   double width;
 
   double height;
 
-  /** Circle radius, in the length unit. */
+  /** The circle radius, in the command's distance unit. */
   double radius;
 
   boolean isBox;
@@ -73,7 +79,7 @@ final class GeoShape {
     return distance;
   }
 
-  /** Chooses the cells that cover the shape. */
+  /** Chooses the geohash cells that cover the shape. */
   void cover() {
     if (polygon != null) {
       cover(polygon);
@@ -82,7 +88,8 @@ final class GeoShape {
     double halfHeight = unit * (isBox ? height / 2 : radius);
     double halfWidth = unit * (isBox ? width / 2 : radius);
     double up = GeoDistance.degrees(halfHeight / GeoDistance.EARTH_RADIUS);
-    // Use the edge nearer to the pole, where the width spans the most degrees.
+    // Convert the width to degrees at the shape's edge nearest the pole, where it spans the most
+    // longitude.
     double parallel = latitude < 0 ? latitude - up : latitude + up;
     double across =
         GeoDistance.degrees(

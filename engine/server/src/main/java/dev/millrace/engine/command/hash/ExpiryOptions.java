@@ -6,7 +6,8 @@ import dev.millrace.engine.value.hash.HashType;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The condition and the fields of HEXPIRE and related commands. Redis 8.8 takes them in any order.
+ * Parses the NX/XX/GT/LT condition and the FIELDS list of HEXPIRE and related commands. As in Redis
+ * 8.8, they may come in any order.
  *
  * <p>Owned by: executor thread.
  */
@@ -60,7 +61,8 @@ final class ExpiryOptions {
     if (first == 0) {
       throw NamedFields.ABSENT;
     }
-    // Valkey combines XX with GT or LT, as EXPIRE does.
+    // Accept several conditions from a master, because Valkey allows XX together with GT or LT, as
+    // EXPIRE does.
     if (Integer.bitCount(conditions) > 1 && !call.client().isMasterOrInternal()) {
       throw TWO_CONDITIONS;
     }

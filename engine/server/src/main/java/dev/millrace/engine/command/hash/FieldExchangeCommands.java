@@ -21,8 +21,8 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * The Redis 8.0 commands that read or set fields while changing their expiry: HGETDEL, HGETEX,
- * HSETEX.
+ * The Redis 8.0 commands HGETDEL, HGETEX and HSETEX. They read or set fields, and also delete those
+ * fields or change their expiry.
  *
  * <p>They are propagated as commands that Redis 7.4 supports: HDEL, HPEXPIREAT, HPERSIST and HSET.
  * HSET clears the expiry, so it is followed by HPEXPIREAT.
@@ -236,8 +236,8 @@ final class FieldExchangeCommands implements CommandGroup {
   }
 
   /**
-   * The new values would expire immediately, so only the old ones are removed. Publishes both the
-   * set and the delete event.
+   * Handles HSETEX with an expiry in the past: removes the old fields and stores nothing. Publishes
+   * both the hset and the hdel event.
    */
   private void setExpired(Call call, long entry, int first) {
     boolean announces = !call.repliesAsRedis70();
@@ -336,7 +336,8 @@ final class FieldExchangeCommands implements CommandGroup {
       call.changed(doneCount);
       fields(named(call, 2 + doneCount, HDEL), call);
       call.keyChanged(1);
-      // Step 2 means HSETEX, which published hset for every field, so hdel lists them all too.
+      // A step of 2 means HSETEX. Its hset event listed every field, so the hdel event must list
+      // them all too.
       (step == 2 ? event.begin(call).addPairs(call, first, end) : eventForChangedFields(call))
           .publish(call, "hdel");
       if (emptied) {

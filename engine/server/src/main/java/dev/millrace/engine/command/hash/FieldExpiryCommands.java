@@ -37,8 +37,9 @@ final class FieldExpiryCommands implements CommandGroup {
 
   /**
    * A far-future expiry that is propagated just before each HPERSIST. Redis ignores HPERSIST for a
-   * field that has expired by its own clock, even from its master or its AOF, so it would lose the
-   * field when applying the stream late. It does accept a new expiry for such a field.
+   * field that has expired by its own clock, even from its master or its AOF. A Redis server that
+   * applies the command late would therefore lose the field. Setting a new expiry first prevents
+   * that, because Redis accepts one even for an expired field.
    */
   static final long BEFORE_PERSIST_MILLIS = LATEST_MILLIS;
 
@@ -184,7 +185,7 @@ final class FieldExpiryCommands implements CommandGroup {
     long base = relative ? call.nowMillis() : 0;
     if (given > LATEST_MILLIS / unit || given * unit > LATEST_MILLIS - base) {
       if (call.client().isMasterOrInternal()) {
-        // Valkey allows times beyond the year 4199, so clamp them.
+        // A Valkey master may send times beyond our maximum (the year 4199), so clamp them.
         return LATEST_MILLIS;
       }
       throw new CommandError("ERR invalid expire time in '" + call.command().name() + "' command");

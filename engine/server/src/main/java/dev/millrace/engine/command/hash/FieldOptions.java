@@ -6,7 +6,7 @@ import dev.millrace.engine.memory.Decimal;
 import java.util.Locale;
 
 /**
- * The options of HGETEX and HSETEX, before or after the fields.
+ * Parses the options of HGETEX and HSETEX, which may come before or after the FIELDS list.
  *
  * <p>Owned by: executor thread.
  */
@@ -86,8 +86,9 @@ final class FieldOptions {
   }
 
   /**
-   * If the argument is an expiry option, skips to the last expiry option before FIELDS. In Valkey
-   * the last one wins, and the earlier ones are propagated with unvalidated values.
+   * If the argument is an expiry option, returns the index of the last expiry option before FIELDS.
+   * A Valkey master applies only the last such option, but also propagates the earlier ones without
+   * validating them.
    */
   private int lastExpiry(Call call, int at) {
     int last = at;

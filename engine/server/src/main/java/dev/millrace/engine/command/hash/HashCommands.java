@@ -64,8 +64,8 @@ public final class HashCommands implements CommandGroup {
   }
 
   /**
-   * Looks up the hash for writing, and applies {@link HashType#deleteIfPast} to the fields in the
-   * arguments.
+   * Looks up the hash for writing, and deletes any expired fields named in the arguments ({@link
+   * HashType#deleteIfPast}).
    *
    * @param step distance between field arguments, starting at {@code first}
    */

@@ -101,8 +101,8 @@ final class HashCounterCommands implements CommandGroup {
     event.begin(call).add(call, 2).publish(call, "hincrby");
     call.reply().integer(after);
     if (expireAt >= 0) {
-      // Propagate the result: if Redis loaded the AOF after the field expired, HINCRBY would start
-      // from 0 and drop the expiry.
+      // Propagate the resulting value instead of HINCRBY. If Redis replayed HINCRBY after the field
+      // had expired, it would count from 0 and lose the expiry.
       propagateSet(call).argument(after);
       propagateExpiry(call, expireAt);
     }
@@ -125,7 +125,7 @@ final class HashCounterCommands implements CommandGroup {
 
   private void addReal(Call call) {
     if (!sum.set(call.address(3), call.length(3))) {
-      // An invalid increment takes precedence over key errors.
+      // Validate the increment now, because its error takes precedence over WRONGTYPE.
       increment(call);
     }
     Database database = call.database();
@@ -182,7 +182,7 @@ final class HashCounterCommands implements CommandGroup {
         : HashType.NO_EXPIRY;
   }
 
-  /** Begins an HSET of the field; the caller adds the value. */
+  /** Starts propagating an HSET of the field; the caller adds the value. */
   private static Effects propagateSet(Call call) {
     return call.effect(4)
         .argument(HSET)
@@ -191,8 +191,8 @@ final class HashCounterCommands implements CommandGroup {
   }
 
   /**
-   * Restores the expiry, which HSET clears. HSETEX KEEPTTL would keep it, but Redis 7.4 lacks that
-   * command.
+   * Propagates HPEXPIREAT to restore the expiry that the propagated HSET clears. HSETEX KEEPTTL is
+   * not used, because Redis 7.4 lacks it.
    */
   private static void propagateExpiry(Call call, long expireAt) {
     call.effect(6)

@@ -133,8 +133,8 @@ public final class HyperLogLogCommands implements CommandGroup {
       return;
     }
     HyperLogLogValue.require(entry);
-    // A read on a replica must not make its dataset or replication stream diverge from the
-    // master's.
+    // A replica does not cache the count, because a read must not make its dataset or replication
+    // stream diverge from the master's.
     boolean mayChange = call.keyspace().expiryMode() != ExpiryMode.HIDE;
     if (mayChange && Entry.encoding(entry) == Entry.EMBSTR) {
       entry = call.database().reserveString(entry, call.keyHash(1), 0);

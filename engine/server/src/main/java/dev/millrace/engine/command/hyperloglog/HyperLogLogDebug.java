@@ -25,7 +25,10 @@ final class HyperLogLogDebug implements CommandGroup {
   private static final CommandError NOT_SPARSE = new CommandError("ERR HLL encoding is not sparse");
   private static final int TESTED_ELEMENTS = 50_000;
 
-  /** Four standard errors of 1.04 / sqrt(16384). */
+  /**
+   * The relative error that the self-test tolerates: four times the standard error, 1.04 /
+   * sqrt(16384).
+   */
   private static final double TESTED_ERROR_MAX = 4 * 1.04 / 128;
 
   private final HyperLogLogValue value;

@@ -54,7 +54,7 @@ final class HyperLogLogValue {
     }
   }
 
-  /** Binds to an existing key that has passed {@link #require}. */
+  /** Points this handle at an existing key, which must have passed {@link #require}. */
   void open(Call call, int key, long found) {
     database = call.database();
     hash = call.keyHash(key);
@@ -62,7 +62,7 @@ final class HyperLogLogValue {
     sparse.begin();
   }
 
-  /** Creates an empty HyperLogLog under a new key and binds to it. */
+  /** Creates an empty HyperLogLog under a new key, and points this handle at it. */
   void create(Call call, int key) {
     database = call.database();
     hash = call.keyHash(key);

@@ -19,7 +19,7 @@ import dev.millrace.engine.command.blocking.BlockTimeout;
 import dev.millrace.engine.keyspace.Entry;
 
 /**
- * LPOP and RPOP, and the blocking BLPOP and BRPOP, which pop from the first non-empty list and are
+ * LPOP, RPOP, BLPOP and BRPOP. The blocking commands pop from the first non-empty list, and are
  * propagated as LPOP and RPOP.
  *
  * <p>Owned by: executor thread.

@@ -112,7 +112,10 @@ final class SeveralPopCommands implements CommandGroup {
             call, 3, where - 3, KeyWaiters.holding(Entry.LIST), until, waited, KeyWait.NULL_ARRAY);
   }
 
-  /** Parses the arguments again; they were already validated when the client blocked. */
+  /**
+   * Retries a blocked BLMPOP on one key. The arguments are parsed again, but were already validated
+   * when the client blocked.
+   */
   private boolean attemptWaited(Call call, int argument) {
     int where = whereArgument(call, 2);
     return attempt(call, argument, Ends.isLeft(call, where), count(call, where));

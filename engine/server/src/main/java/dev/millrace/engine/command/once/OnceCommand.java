@@ -37,12 +37,12 @@ import org.jspecify.annotations.Nullable;
  * Idempotent retries: {@code MILLRACE SESSION} and {@code MILLRACE ONCE session sequence command
  * …}. A write runs only once, however often the client retries after a lost reply.
  *
- * <p>The reply is stored as a deduplication record in an ordinary hash key in the command's slot,
- * and is propagated atomically with the write. Any node that has the write therefore has the
+ * <p>The reply is stored as a deduplication record, in an ordinary hash key in the command's slot.
+ * The record is propagated atomically with the write. Any node that has the write therefore has the
  * record: a promoted replica, a restarted server, or the slot's new owner.
  *
- * <p>L7: a session keeps the replies for its last {@value #KEPT} sequence numbers, each up to
- * {@value #REPLY_BYTES_MAX} bytes.
+ * <p>Memory is bounded (law L7): a session keeps the replies for its last {@value #KEPT} sequence
+ * numbers, each up to {@value #REPLY_BYTES_MAX} bytes.
  *
  * <p>Owned by: executor thread.
  */
@@ -52,7 +52,8 @@ public final class OnceCommand implements AutoCloseable {
   private static final long SESSION_MILLIS = TimeUnit.HOURS.toMillis(24);
 
   /**
-   * Longer than the session lifetime, so that records never expire while their session is valid.
+   * The lifetime of deduplication records. It exceeds the session lifetime, so that records never
+   * expire while their session is valid.
    */
   private static final long RECORDS_MILLIS = 2 * SESSION_MILLIS;
 
@@ -264,7 +265,8 @@ public final class OnceCommand implements AutoCloseable {
     boolean failed = note.length > 1 && note[0] == '-';
     answer.discardChain();
     if (failed && running.effects() == effects) {
-      // The command failed without effects, so store no record and allow a retry.
+      // The command failed without changing anything, so store no deduplication record and allow a
+      // retry.
       return;
     }
     note(notes, sequence, last, withProtocol(note, reply.protocol()), session);

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies a client's session of numbered commands. The ID embeds its creation time, so that a
- * server without records for it can distinguish a new session from an expired one.
+ * The ID of a MILLRACE ONCE session. It embeds its creation time. A server that has no
+ * deduplication records for the ID can then tell whether the session is new or expired.
  *
  * @param text the form that clients use
  * @param beganMillis the creation time

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class SlotTags {
   private @Nullable String[] tags = {};
 
-  /** The tag of a slot. */
+  /** Returns a hash tag that maps to this slot. */
   String of(int slot) {
     if (tags.length == 0) {
       tags = found();

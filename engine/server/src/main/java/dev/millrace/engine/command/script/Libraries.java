@@ -68,7 +68,8 @@ public final class Libraries implements AutoCloseable {
     LuaState fresh =
         engine.newState(this::look, () -> loading == null ? engine.killText() : LOAD_TIMEOUT);
     RedisModule redis = new RedisModule(environment, fresh, engine.calls());
-    // Libraries from a Valkey master must load regardless of the reported version.
+    // Always add Valkey's alias for the redis table. Libraries from a Valkey master must load
+    // whatever redis-version is set to.
     LuaModule running = redis.forFunctions().alsoNamed(RedisModule.VALKEY_NAME);
     Sandbox box = redis.sandbox(engine.random(), running);
     box.prepareNarrow(redis.forLoading(this::register).alsoNamed(RedisModule.VALKEY_NAME));

@@ -90,7 +90,7 @@ final class LuaReplies {
     return negative ? -value : value;
   }
 
-  /** Advances {@code at} past the rest of the line, and returns its length. */
+  /** Advances {@code at} to the next line. Returns the number of bytes skipped, excluding CRLF. */
   private int line() {
     long end = at;
     while (Memory.getByte(end) != '\r') {
@@ -193,8 +193,8 @@ final class LuaReplies {
       LuaApi.pushBoolean(lua, 0);
       return;
     }
-    // Do not presize the table: if it has holes, that would change the result of Lua's length
-    // operator.
+    // Do not presize the table. If the array contains nils, presizing changes the result of Lua's
+    // length operator.
     LuaApi.createTable(lua, 0, 0);
     for (int i = 1; i <= count; i++) {
       value(lua);
@@ -269,7 +269,10 @@ final class LuaReplies {
     LuaApi.setTop(lua, top - 1);
   }
 
-  /** Copies directly from Lua's memory, because the string may not fit on the Java heap. */
+  /**
+   * Writes a Lua string as a bulk reply. It is copied directly from Lua's memory, because it may
+   * not fit on the Java heap.
+   */
   private static void bulk(long lua, int index, ReplyWriter out) {
     long address = LuaApi.toLString(lua, index, 0);
     long bytes = LuaApi.objectLength(lua, index);
