@@ -13,7 +13,10 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What a master keeps for a replica that has not loaded its base yet. */
+/**
+ * Tests that a master keeps a base snapshot and the stream after it until a syncing replica has
+ * loaded the snapshot.
+ */
 class BaseClaimsTest {
   private static final int BASE_BYTES = 10_000;
   private static final LogOptions OPTIONS = LogFixture.OPTIONS.withBasesKept(2);
@@ -24,7 +27,7 @@ class BaseClaimsTest {
 
   BaseClaimsTest() throws IOException {}
 
-  /** Writes a little and takes a base; returns its offset. */
+  /** Appends a few commands, then takes a base snapshot and returns its offset. */
   private long rewrite() throws IOException {
     fixture.write(stream.add(TestStream.select(0)));
     fixture.write(stream.next());
@@ -113,7 +116,7 @@ class BaseClaimsTest {
   @Test
   void aReplicaThatNeverReturnsCostsNoWriteOnASmallVolume() throws IOException {
     long claimed = rewriteAndClaim();
-    // Room for two bases and a little stream, but not for a third.
+    // Leave room for two snapshots and a few commands, but not for a third snapshot.
     fixture.store.setCapacity(fixture.store.used() + 3 * BASE_BYTES / 2);
 
     for (int i = 0; i < 5; i++) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests writing a new base, including failures before it is adopted. */
+/** Tests writing a new base snapshot, including failures before it becomes part of the AOF. */
 class BaseDraftTest {
   @Test
   void aRewriteAndAFullSyncAtTheSameOffsetDoNotShareAFile() throws IOException {

@@ -3,9 +3,14 @@ package dev.millrace.aof;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A synchronous writer: fsyncs, seals and ledger records complete before each call returns. */
+/**
+ * A synchronous AOF writer for tests. Each call returns only after its fsyncs, segment sealing and
+ * ledger writes have finished.
+ */
 final class DirectWriter {
-  /** The underlying writer, which defers fsyncs and seals until {@link #complete}. */
+  /**
+   * The underlying writer. It does not fsync or seal segments until {@link #complete} is called.
+   */
   final LogWriter deferred;
 
   DirectWriter(SegmentedLog log) throws IOException {

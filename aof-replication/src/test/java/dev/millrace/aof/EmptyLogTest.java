@@ -14,7 +14,8 @@ class EmptyLogTest {
     older.writer.finish(0);
     MemoryLedger ledger = older.ledger.reopened();
     ReplicationId former = LogFixture.open(older.store, ledger, LogFixture.OPTIONS).history().id();
-    // A crash has interrupted the start that was replacing it, before the ledger was told.
+    // Simulate a crash after startup replaced the old AOF with an empty one, but before the ledger
+    // was updated.
     MemoryStore store = new MemoryStore();
     store.put(new SegmentName(0).fileName(), new byte[0]);
 

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests corruption checks on an AOF that has an old base, two old segments, the current base, two
- * more sealed segments and the open segment.
+ * Tests the detection of corrupt AOF files. The test AOF has, in order: an old base snapshot, two
+ * old segments, the current snapshot, two sealed segments and the open segment.
  */
 class FileChecksTest {
   private final TestStream stream = new TestStream(3);

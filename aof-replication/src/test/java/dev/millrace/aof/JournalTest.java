@@ -323,7 +323,8 @@ class JournalTest {
       drain();
       AtomicInteger failing = new AtomicInteger(3);
       store.syncFindsNoRoom = name -> name.startsWith("stream-") && failing.getAndDecrement() > 0;
-      // Under "always" the fsync after the batch fails; otherwise the fsync at the roll does.
+      // With appendfsync always, the fsync after the write fails. With everysec, the fsync at the
+      // segment roll fails.
       append(stream.next());
       control(StreamEvent.Kind.ROLL, "");
       await().pollInSameThread().until(() -> ring.flush() && durable.get() == stream.end());

@@ -7,12 +7,15 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
-/** An in-memory AOF, written as the journal would, but step by step on the test thread. */
+/**
+ * An in-memory AOF for tests. The test thread writes it step by step, in place of the {@link
+ * Journal} thread.
+ */
 final class LogFixture {
   static final LogOptions OPTIONS =
       LogOptions.DEFAULTS.withRetention(Long.MAX_VALUE, Long.MAX_VALUE);
 
-  // A new seed for each start, so that it gets a new replication ID as in production.
+  // Gives each startup a new seed, and therefore a new replication ID, as in production.
   static final java.util.concurrent.atomic.AtomicLong SEEDS =
       new java.util.concurrent.atomic.AtomicLong();
 
@@ -56,7 +59,10 @@ final class LogFixture {
         .open();
   }
 
-  /** An AOF with three segments, the last one open, and a checkpoint every few units. */
+  /**
+   * Creates an AOF with two sealed segments and one open segment, with a checkpoint every few
+   * commands.
+   */
   static LogFixture threeSegments(TestStream stream) throws IOException {
     LogFixture fixture = fresh();
     for (int segment = 0; segment < 3; segment++) {

@@ -298,7 +298,7 @@ class LogRecoveryTest {
     return Arrays.copyOf(Arrays.copyOf(whole, from), whole.length);
   }
 
-  /** Recovery must load the rest, warn and take a new ID; or fail with aof-load-truncated no. */
+  /** Asserts that a truncated AOF loads with a warning, and only with aof-load-truncated yes. */
   private void expectLostEnd(LogFixture fixture, MemoryStore store, long expected)
       throws IOException {
     String when = "an end at " + expected;
@@ -314,7 +314,7 @@ class LogRecoveryTest {
     assertThat(log.recovery().report())
         .anyMatch(line -> line.contains("aof-load-truncated is yes"));
     assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(expected);
-    // New bytes at the same offsets must not be checked against the lost bytes' records.
+    // New writes reuse the lost offsets, so the old checksums must no longer apply.
     LogFixture next = new LogFixture(store.copy(), ledger.reopened(), LogFixture.OPTIONS);
     assertThat(next.log.recovery().report()).as(when).isEmpty();
     next.write(TestStream.select(1));
@@ -410,7 +410,7 @@ class LogRecoveryTest {
         .contains("somebody-elses.txt");
   }
 
-  /** Simulates a crash during a roll in versions that seal before creating the next segment. */
+  /** Simulates an older version's crash between sealing a segment and creating the next one. */
   static void sealWithoutSuccessor(LogFixture fixture) throws IOException {
     byte[] manifest = fixture.store.get(MANIFEST);
     fixture.writer.roll(0);
@@ -495,7 +495,7 @@ class LogRecoveryTest {
   void shouldReplaceTheAofAtomicallyDespiteACrashAtAnyStep() throws IOException {
     ReplicationHistory theirs =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(9)));
-    // Restart at an offset inside an old segment, and at the start of one.
+    // The new AOF begins either inside an old segment or exactly at an old segment's start.
     for (boolean collide : new boolean[] {false, true}) {
       for (int step = 0; ; step++) {
         TestStream old = new TestStream(2);

@@ -23,7 +23,7 @@ class LogRollbackTest {
 
   private final TestStream stream = new TestStream(7);
 
-  /** Three segments, with a base at the start of the second and of the third. */
+  /** Creates an AOF with three segments. The second and third each begin at a base snapshot. */
   private LogFixture written(int basesKept) throws IOException {
     LogOptions options = LogFixture.OPTIONS.withBasesKept(basesKept);
     LogFixture fixture = new LogFixture(new MemoryStore(), new MemoryLedger(List.of()), options);
@@ -60,7 +60,7 @@ class LogRollbackTest {
     }
   }
 
-  /** The discarded writes, reassembled from the cut files. */
+  /** Reads the discarded writes back from the {@code cut-*.aof} files. */
   private static byte[] discardedBytes(MemoryStore store) {
     List<CutName> cuts = new ArrayList<>();
     store.files().forEach(name -> CutName.parse(name).ifPresent(cuts::add));
@@ -74,7 +74,7 @@ class LogRollbackTest {
     return all.toByteArray();
   }
 
-  /** Covers divergence points inside and at the start of the last two segments. */
+  /** The divergence point lies in the middle or last segment, either at its start or inside it. */
   @ParameterizedTest
   @ValueSource(strings = {"last", "middle", "start of last", "start of middle"})
   void shouldTruncateAtTheDivergencePointAndSaveTheDiscardedWrites(String where)
@@ -126,7 +126,8 @@ class LogRollbackTest {
     LogFixture fixture = written(1);
     stop(fixture);
     ForkPoint fork = forkIn(fixture, stream.end() - 200);
-    // First no space for the copy, then space for the copy but no headroom.
+    // In the first case the discarded writes do not fit. In the second they fit, but leave too
+    // little free space.
     for (long room : new long[] {1, 10_000}) {
       fixture.store.setCapacity(fixture.store.used() + room);
       assertThatThrownBy(() -> new LogCut(fixture.log, fork)).isInstanceOf(IOException.class);
@@ -139,7 +140,10 @@ class LogRollbackTest {
     assertThat(discardedBytes(fixture.store)).isEmpty();
   }
 
-  /** Cuts the power before every disk operation, several times each with different data loss. */
+  /**
+   * Simulates a power failure before every disk operation. Each failure is repeated with different
+   * unsynced data lost.
+   */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})
   void l5_aRollbackShouldBeAtomicAcrossAPowerCut(int seed) throws IOException {

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Tests zeroed sectors in the AOF tail, which no ledger checksum covers yet. */
+/**
+ * Tests recovery from zeroed disk sectors at the end of the AOF, where the ledger has no checksum
+ * yet.
+ */
 class LostSectorTest {
 
   private static final byte[] LONG_SET = TestStream.command("SET", "k", "v".repeat(2000));

@@ -26,10 +26,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory disk with a fault model. A power cut may independently lose each page of each
- * unsynced write and each unsynced directory change; a lost page inside a file that has grown reads
- * as zeros. The disk can fill up or fail, and an fsync that fails with ENOSPC drops the dirty
- * pages. For use by one thread at a time.
+ * An in-memory disk that simulates faults. A power failure may lose any unsynced page or directory
+ * change, each independently. A lost page in the middle of appended data reads as zeros. The disk
+ * can also fill up or fail. An fsync that fails with ENOSPC drops the dirty pages. For use by one
+ * thread at a time.
  */
 final class MemoryStore implements SegmentStore {
   private static final int PAGE = 512;
@@ -143,7 +143,10 @@ final class MemoryStore implements SegmentStore {
     return content;
   }
 
-  /** Returns the disk as after a process kill: all writes survive. */
+  /**
+   * Returns a copy of the disk in which all writes survive, as they do when only the process is
+   * killed.
+   */
   MemoryStore copy() {
     MemoryStore copy = new MemoryStore();
     names.forEach((name, inode) -> copy.put(name, inode.content));

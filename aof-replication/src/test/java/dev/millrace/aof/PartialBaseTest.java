@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** The file in which a receiver keeps the beginning of a base. */
+/** Tests the file that holds a partially received base snapshot. */
 class PartialBaseTest {
   private static final int FSYNC_BYTES = 256 << 10;
 

@@ -19,9 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Cuts the power before every disk operation, several times each with different data loss. Recovery
- * must succeed without manual repair, keep all durable data, and contain only bytes that were
- * written.
+ * Simulates a power failure before every disk operation. Each failure is repeated with different
+ * unsynced data lost. Recovery must succeed without manual repair. The recovered AOF must hold all
+ * durable data, and only bytes that were written.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class PowerCutTest {
@@ -76,10 +76,10 @@ class PowerCutTest {
     assertThat(cuts).anyMatch(when -> when.startsWith("rename " + Conversion.TEMPORARY));
   }
 
-  /** When the fsyncs and seals that the writer requests are done. */
+  /** How promptly the test runs the fsyncs and segment sealing that the writer requests. */
   private enum Syncing {
     AT_ONCE,
-    /** As on a slow disk: the writer runs ahead, often by several segments. */
+    /** Fsyncs lag behind the writer, often by several segments, as on a slow disk. */
     LATE
   }
 

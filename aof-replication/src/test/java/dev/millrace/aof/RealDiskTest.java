@@ -35,7 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the AOF in a real directory with a Chronicle Queue ledger, and that stock Redis loads it.
+ * Tests the AOF on a real file system, with a Chronicle Queue ledger. Also checks that stock Redis
+ * can load the AOF.
  */
 @Tag("server")
 class RealDiskTest {

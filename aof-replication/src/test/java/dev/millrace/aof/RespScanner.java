@@ -6,7 +6,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** A scanner of RESP arrays for tests, transactions included. */
+/** A simple scanner for tests that finds the ends of RESP commands and transactions. */
 final class RespScanner implements StreamScanner {
   @Override
   public long wholeUnitsEnd(MemorySegment bytes) {

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The limits of {@link Retention} at real sizes, on segments that have no files. */
+/**
+ * Tests the {@link Retention} limits at production sizes, using segment metadata without real
+ * files.
+ */
 class RetentionLimitsTest {
   private static final long MB = 1L << 20;
   private static final long GB = 1L << 30;

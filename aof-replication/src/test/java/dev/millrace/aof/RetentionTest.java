@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Tests which files retention deletes and keeps, and that corrupt segments are not served. */
+/**
+ * Tests which files retention deletes. Also checks that corrupt segments are never sent to
+ * replicas.
+ */
 class RetentionTest {
   private static final LogOptions NOTHING_KEPT = LogOptions.DEFAULTS.withRetention(0, 0);
 
@@ -119,7 +122,8 @@ class RetentionTest {
     assertThat(kept)
         .extracting(BaseInfo::offset)
         .containsExactly(stream.end(), stream.end() / 3 * 2);
-    // Deletion order: older segments, then the old base, then the segments only that base needed.
+    // Deletion order: the segments before the old snapshot, then that snapshot, then the segments
+    // after it.
     long sinceFormer = stream.end() / 3 + kept.getLast().bytes();
     fixture.log.configure(fixture.log.options().withRetention(sinceFormer, Long.MAX_VALUE));
     fixture.log.retire();

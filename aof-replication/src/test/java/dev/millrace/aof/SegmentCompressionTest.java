@@ -294,7 +294,8 @@ class SegmentCompressionTest {
   @Test
   void l5_filesThatAnOlderReleaseLeftFromAnotherHistoryAreRemoved() throws IOException {
     compressedHistory(SMALL);
-    // Simulates an older release's full sync that happens to start where the old files end.
+    // Simulate a full sync by an older release, which leaves the compressed files behind. The new
+    // AOF happens to start where those files end.
     ledger.append(new LedgerRecord.Restarted(log.bases().getFirst().offset(), 0));
     ledger.sync();
     MemoryStore disk = store.copy();
@@ -394,7 +395,10 @@ class SegmentCompressionTest {
     assertThat(log.segments()).map(SegmentInfo::isCompressed).containsExactly(true, true, false);
   }
 
-  /** Two compressed segments, each followed by a base, and an open one. */
+  /**
+   * Builds this AOF: compressed segment, base snapshot, compressed segment, base snapshot, open
+   * segment.
+   */
   private void compressedHistory(int segmentBytes) throws IOException {
     for (int i = 0; i < 2; i++) {
       segment(segmentBytes);

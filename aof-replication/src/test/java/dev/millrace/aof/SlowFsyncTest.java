@@ -68,7 +68,10 @@ class SlowFsyncTest {
     });
   }
 
-  /** Appends a second's worth of commands to each of several segments; the last stays open. */
+  /**
+   * Writes the given number of segments, advancing the clock by one second for each. The last
+   * segment stays open.
+   */
   private void fill(int segments) throws Exception {
     for (int i = 0; i < segments; i++) {
       control(StreamEvent.Kind.ROLL, "");

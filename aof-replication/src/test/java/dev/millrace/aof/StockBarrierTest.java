@@ -8,7 +8,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** The lines of the manifest that make a stock server refuse it. */
+/**
+ * Tests the marker lines in the manifest that stop stock Redis from loading an AOF that it would
+ * misread.
+ */
 class StockBarrierTest {
 
   private static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());

@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
-/** A seeded random command stream that records its bytes and unit boundaries. */
+/**
+ * Generates random commands from a seed. Records all bytes, and the offset at which each command or
+ * transaction ends.
+ */
 final class TestStream {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final TreeSet<Long> boundaries = new TreeSet<>();
@@ -36,7 +39,10 @@ final class TestStream {
     return command("PING", "crc32c:%08x".formatted(crc.getValue()));
   }
 
-  /** A SET larger than a page, preceded by its checksum. Half of the values are all zeros. */
+  /**
+   * Appends a SET larger than a disk page, preceded by its checksum. In half of the calls, the
+   * value is all zero bytes.
+   */
   byte[] nextLong() {
     String value = (random.nextBoolean() ? "v" : "\0").repeat(random.nextInt(4100, 6000));
     byte[] set = command("SET", "long", value);
@@ -52,7 +58,7 @@ final class TestStream {
     return unit;
   }
 
-  /** A SET, or occasionally a transaction of two commands. */
+  /** Appends and returns a SET or, occasionally, a transaction of two commands. */
   byte[] next() {
     number++;
     String value = "v".repeat(random.nextInt(0, 120)) + number;
@@ -80,7 +86,7 @@ final class TestStream {
     return Arrays.copyOfRange(bytes.toByteArray(), (int) from, (int) to);
   }
 
-  /** The last unit end at or before {@code offset}. */
+  /** Returns the last command or transaction boundary at or before {@code offset}. */
   long boundaryBefore(long offset) {
     return boundaries.floor(offset);
   }

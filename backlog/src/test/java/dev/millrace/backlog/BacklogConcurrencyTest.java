@@ -86,7 +86,10 @@ class BacklogConcurrencyTest {
     Thread.yield();
   }
 
-  /** The writer obeys hasRoom, so the window stays within the limit. */
+  /**
+   * Appends the whole stream. Waits for hasRoom before each append, so the backlog stays within its
+   * size limit.
+   */
   private long write(Backlog backlog, SplittableRandom random) {
     while (backlog.appendedOffset() < TOTAL) {
       long at = backlog.appendedOffset();
@@ -99,7 +102,7 @@ class BacklogConcurrencyTest {
       if (random.nextInt(4) != 0) {
         backlog.publish();
       }
-      // Holds are acquired and released concurrently, and one append may overshoot.
+      // Allow one append beyond the limit, because readers acquire and release holds concurrently.
       assertThat(backlog.held().lengthBytes()).isLessThanOrEqualTo(backlog.limitBytes() + 3000);
       if (!backlog.hasRoom(3000)) {
         backlog.publish();
@@ -109,7 +112,10 @@ class BacklogConcurrencyTest {
     return backlog.appendedOffset();
   }
 
-  /** Reads like the journal: a trailing hold keeps unread bytes from being trimmed. */
+  /**
+   * Reads like the AOF writer: a {@link Hold} follows the reader and keeps unread bytes from being
+   * trimmed.
+   */
   private long follow(Backlog backlog, BacklogReader reader, Hold hold, SplittableRandom random) {
     while (reader.offset() < TOTAL) {
       try (BlockSlice slice = reader.next(1 + random.nextInt(6000))) {
@@ -126,7 +132,10 @@ class BacklogConcurrencyTest {
     return reader.offset();
   }
 
-  /** Reads like the feeder: passes slices to another thread to release, and skips trimmed bytes. */
+  /**
+   * Reads like a replica's sender: passes each {@link BlockSlice} to another thread, which releases
+   * it. Skips trimmed bytes.
+   */
   private long handOn(
       Backlog backlog,
       BacklogReader first,

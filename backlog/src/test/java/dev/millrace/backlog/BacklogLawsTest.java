@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the laws (L2, L3, L7) that this module enforces. */
+/**
+ * Tests the backlog's invariants: no gaps (law L2), referenced data is kept (law L3), and memory is
+ * bounded (law L7).
+ */
 class BacklogLawsTest {
   private static final int BLOCK = 4096;
 
@@ -171,7 +174,8 @@ class BacklogLawsTest {
         backlog.retain(0);
         assertThat(slices.size()).as("never stopped").isLessThan(50);
       }
-      // Trimmed blocks that are still referenced (the limit plus one block), plus the window.
+      // Memory covers both the live backlog and the trimmed blocks that are still referenced. Those
+      // trimmed blocks can total limitBytes plus one block.
       assertThat(backlog.memoryBytes()).isLessThanOrEqualTo(2 * backlog.limitBytes());
       reader.close();
       slices.forEach(BlockSlice::release);

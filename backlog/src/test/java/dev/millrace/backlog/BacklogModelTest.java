@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Single-threaded model test with random backlog operations. Checks the laws after every step, and
- * that all memory is freed at the end.
+ * Single-threaded model test with random backlog operations. Checks the backlog's invariants after
+ * every step. At the end, checks that all memory is freed.
  */
 class BacklogModelTest {
   private static final int BLOCK = 4096;
@@ -47,7 +47,10 @@ class BacklogModelTest {
     assertThat(BlockMemory.mappedBytes()).as("seed %d: leaked", seed).isEqualTo(mapped);
   }
 
-  /** One run: the backlog, everything that refers to it, and what the model expects. */
+  /**
+   * The state of one random run: the backlog, all open references to it, and the model's expected
+   * values.
+   */
   private static final class Run implements AutoCloseable {
     private final RandomGenerator random;
     private final long start;

@@ -273,7 +273,7 @@ class BacklogTest {
         for (int i = 0; i < shown.remaining(); i++) {
           assertThat(shown.get(shown.position() + i)).isEqualTo(pattern(offset + i));
         }
-        // Consume only part of it; the next peek returns the rest.
+        // Consume only some of the peeked bytes; the next peek returns the rest.
         reader.advance(Math.max(1, shown.remaining() - 100));
       }
       assertThat(reader.peek(1, Long.MAX_VALUE)).isNull();

@@ -9,7 +9,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** Races the last release of a slice against the writer reclaiming its block. */
+/** Tests the race between a reader releasing a block and the writer reclaiming that block. */
 @JCStressTest
 @Outcome(id = "1, 0", expect = Expect.ACCEPTABLE, desc = "Still read: the block stays retired.")
 @Outcome(id = "1, 1", expect = Expect.ACCEPTABLE, desc = "Released first: the block is reclaimed.")
@@ -18,7 +18,7 @@ import org.openjdk.jcstress.infra.results.II_Result;
 public class BlockReleaseStress {
   private final Block block = new Block(4096);
 
-  /** Starts with a block that contains 1 and is referenced by the backlog and one slice. */
+  /** Starts with a block that holds the value 1. The backlog and one reader reference it. */
   public BlockReleaseStress() {
     BlockMemory.ALL.set(ValueLayout.JAVA_INT_UNALIGNED, block.address(), 1);
     block.begin(1);

@@ -9,7 +9,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** Races a reader that found a block in the index against the writer reusing that block. */
+/** Tests the race between a reader retaining a block and the writer reusing that block. */
 @JCStressTest
 @Outcome(id = "-1, -1", expect = Expect.ACCEPTABLE, desc = "Gone: the reader falls behind.")
 @Outcome(id = "1, 1", expect = Expect.ACCEPTABLE, desc = "Retained in time: it stays as it is.")

@@ -8,7 +8,10 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** Control events must pass a one-slot ring intact and in order, also via the overflow queue. */
+/**
+ * Checks that control events arrive intact and in order. The ring has one slot, so later events go
+ * through the overflow queue.
+ */
 @JCStressTest
 @Outcome(id = "0, 0", expect = Expect.ACCEPTABLE, desc = "Nothing came yet.")
 @Outcome(id = "0, 11", expect = Expect.ACCEPTABLE, desc = "The first came between two looks.")
@@ -25,7 +28,10 @@ public class ControlEventStress {
       new StreamRing(Environment.SYSTEM, 1, (thread, event, failure) -> {});
   private final EventPoller<StreamEvent> poller = ring.addPoller();
 
-  /** Publishes three events. A slot freed in between must go to the second, not the third. */
+  /**
+   * Publishes three events. If the consumer frees the slot meanwhile, the third event must not
+   * overtake the queued second event.
+   */
   @Actor
   public void executor() {
     ring.tryPublishControl(StreamEvent.Kind.ROLL, 10, 1, ONE);

@@ -116,7 +116,10 @@ class ForkPointTest {
     return differs < 0 ? one.end() : differs;
   }
 
-  /** Exact while all IDs are retained. Evicted IDs may only move the divergence point earlier. */
+  /**
+   * The divergence point must be exact while the history still has all replication IDs. Once old
+   * IDs are evicted, the point may be too early, but never too late.
+   */
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
   void l5_theDivergencePointShouldEndTheCommonPrefixOfRandomHistories(int steps) {

@@ -9,7 +9,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** L3: races acquiring a hold against trimming the same block. */
+/** Tests the race between acquiring a {@link Hold} on a block and trimming that block (law L3). */
 @JCStressTest
 @Outcome(id = "1, 1", expect = Expect.ACCEPTABLE, desc = "Held, and there.")
 @Outcome(id = "0, 0", expect = Expect.ACCEPTABLE, desc = "Trimmed first: the hold is refused.")

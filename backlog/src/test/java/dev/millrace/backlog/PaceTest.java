@@ -44,7 +44,8 @@ class PaceTest {
     assertThat(waiting.sleepers()).isZero();
     ring.publish(ring.next());
     ring.publish(ring.next());
-    // After the nap the waiter consumes both events, naps again, then sleeps until signalled.
+    // After the batching delay, the waiter consumes both events. It then waits out a second delay
+    // and blocks until signalled.
     await().until(() -> waiting.sleepers() == 1);
     assertThat(reached).hasValue(1);
     assertThat(tookNanos.get()).isGreaterThan(SECOND / 20);
@@ -100,7 +101,7 @@ class PaceTest {
     waiter.start();
     await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
     pace.hurry();
-    // The nap ends even though nothing has been published yet.
+    // hurry() ends the batching delay even though nothing has been published yet.
     await().until(() -> waiting.sleepers() == 1);
     ring.publish(ring.next());
     waiter.join();

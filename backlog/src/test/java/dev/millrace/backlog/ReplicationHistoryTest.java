@@ -98,7 +98,8 @@ class ReplicationHistoryTest {
     assertThat(own.nameOfStream(11)).isEqualTo(B);
     assertThat(own.adopt(C, 10).earlier()).containsExactly(new Earlier(A, 10), new Earlier(B, 10));
     assertThat(own.adopt(C, 11).earlier()).containsExactly(new Earlier(B, 11), new Earlier(A, 10));
-    // An ID adopted from the master is used, because the master may no longer know older IDs.
+    // An ID from the master takes precedence even without writes, because the master may no longer
+    // know older IDs.
     assertThat(own.adopt(C, 11).nameOfStream(11)).isEqualTo(C);
     assertThat(ReplicationHistory.startingWith(A).nameOfStream(0)).isEqualTo(A);
   }

@@ -59,7 +59,10 @@ class StreamRingTest {
     return ring;
   }
 
-  /** Flushes as the executor does each round. The ring requires a single publisher thread. */
+  /**
+   * Flushes the ring until all events are consumed. Runs on the test thread, because the ring
+   * allows only one publisher thread.
+   */
   private static void drain(StreamRing ring) {
     long start = System.nanoTime();
     while (!ring.flush() || !ring.isDrained()) {

@@ -8,7 +8,10 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.II_Result;
 
-/** Races parking against publishing. One side must see the other, or the wake-up is lost. */
+/**
+ * Tests the race between a consumer parking and a producer publishing. At least one thread must see
+ * the other's write, or the wake-up is lost.
+ */
 @JCStressTest
 @Outcome(id = "0, 1", expect = Expect.ACCEPTABLE, desc = "The publisher woke the sleeper.")
 @Outcome(id = "1, 0", expect = Expect.ACCEPTABLE, desc = "The sleeper saw it and does not sleep.")

@@ -6,10 +6,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Counts consumed items and lets the producer wait for them. All handoff benchmarks use this return
- * path, so they differ only in the forward path.
+ * Counts consumed items and lets the producer wait for them. All thread handoff benchmarks signal
+ * completion through this class, so they differ only in how items reach the consumer.
  *
- * <p>Threads: one consumer calls {@link #upTo}, one producer {@link #await}.
+ * <p>Threads: one consumer calls {@link #upTo}, and one producer calls {@link #await}.
  */
 final class Arrivals {
   private final AtomicLong arrived = new AtomicLong();

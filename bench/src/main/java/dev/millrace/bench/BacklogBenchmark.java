@@ -17,8 +17,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures appending SET commands to the backlog, publishing after every 16 like an executor round.
- * Includes block allocation and trimming. The baseline is a copy into a circular array.
+ * Measures appending SET commands to the backlog. Like the executor, it publishes in batches, here
+ * of 16 commands. Includes block allocation and trimming. The baseline is a copy into a circular
+ * array.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

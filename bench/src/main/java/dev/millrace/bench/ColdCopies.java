@@ -14,9 +14,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures copying 1,000 bytes of long-untouched memory at the pace of a rate-limited snapshot, on
- * one thread without a server or file. This is a lower bound for a snapshot's cost, and dominates
- * it on some virtual machines.
+ * Measures 1,000-byte copies from memory that has not been accessed for a long time. One thread
+ * copies at the pace of a rate-limited snapshot, without a server or file. The result is a lower
+ * bound for a snapshot's cost. On some virtual machines, these copies are most of that cost.
  */
 @Command(
     name = "bench/cold-copies",

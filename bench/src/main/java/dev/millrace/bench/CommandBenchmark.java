@@ -21,8 +21,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A command in a pipeline of 128 on loopback, through the event loop, the Disruptor, the executor
- * and the AOF. Figures are per command, and include the client.
+ * Measures commands end to end through the event loop, the Disruptor, the executor and the AOF, in
+ * pipelines of 128 over loopback. Results are per command and include the client's time.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -65,7 +65,10 @@ public class JsonBenchmark {
   private final Comparisons comparisons = new Comparisons(numbers, budget);
   private final PathSearch search = new PathSearch(document, path, matches, comparisons, budget);
 
-  /** Puts the document off the heap. It is canonical, so paths can read it there. */
+  /**
+   * Copies the document off-heap. The text is already in canonical form, so paths can be evaluated
+   * on it without parsing it first.
+   */
   @Setup
   public void copy() {
     input.append(OrderDocument.TEXT);

@@ -77,7 +77,10 @@ public class OffsetLookupBenchmark {
     return offset;
   }
 
-  /** Opens and closes an AOF transfer, which takes and releases a pin. */
+  /**
+   * Opens and closes an AOF transfer, including the reference that protects its segments from
+   * deletion.
+   */
   @Benchmark
   public long log() throws IOException {
     try (SegmentSource source = transfer()) {
@@ -85,7 +88,10 @@ public class OffsetLookupBenchmark {
     }
   }
 
-  /** Opens an AOF transfer and gets its first piece, which opens and verifies the segment. */
+  /**
+   * Opens an AOF transfer and fetches the first chunk. This includes opening and verifying the
+   * segment.
+   */
   @Benchmark
   public long logFirstPiece() throws IOException {
     try (SegmentSource source = transfer()) {

@@ -31,8 +31,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What brings a replica up to date: a snapshot, a partial resync from the AOF, and applying the
- * replication stream. Figures are per key or SET, of 64 bytes.
+ * Measures the steps that bring a replica up to date: a snapshot, a partial resync from the AOF,
+ * and applying the replication stream. Results are per key or per SET, with 64-byte values.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -45,7 +45,9 @@ import org.openjdk.jmh.annotations.Warmup;
 public class ReplicationBenchmark {
   static final int KEYS = 100_000;
 
-  /** A master whose AOF holds a SET for each key, and whose backlog holds hardly any. */
+  /**
+   * A master with one SET per key in its AOF. Its backlog is tiny, so resyncs are served from disk.
+   */
   @State(Scope.Thread)
   public static class Master {
     private final ByteBuffer received = ByteBuffer.allocateDirect(1 << 20);
@@ -53,7 +55,7 @@ public class ReplicationBenchmark {
     private String replicationId;
     private long streamBytes;
 
-    /** Starts and fills it. */
+    /** Starts the master and writes the keys. */
     @Setup
     public void start() throws IOException, ConfigFileException {
       server = new ServerInProcess("--repl-backlog-size", "16kb");
@@ -63,14 +65,14 @@ public class ReplicationBenchmark {
       streamBytes = server.offset();
     }
 
-    /** Stops it. */
+    /** Stops the master. */
     @TearDown
     public void stop() throws IOException, InterruptedException {
       server.stop();
     }
   }
 
-  /** A replica, whose master is the benchmark's end of a socket. */
+  /** A replica for which the benchmark acts as the master over a socket. */
   @State(Scope.Thread)
   public static class Replica {
     /** An empty RDB file, without a checksum. */
@@ -84,7 +86,7 @@ public class ReplicationBenchmark {
     private BufferedReader lines;
     private long offset;
 
-    /** Starts it, and answers its handshake with an empty dataset. */
+    /** Starts the replica, and answers its handshake with an empty dataset. */
     @Setup
     public void start() throws IOException, ConfigFileException {
       try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -123,7 +125,7 @@ public class ReplicationBenchmark {
       return Objects.requireNonNull(lines.readLine(), "the replica has closed its link");
     }
 
-    /** Stops it. */
+    /** Stops the replica. */
     @TearDown
     public void stop() throws IOException, InterruptedException {
       link.close();
@@ -131,7 +133,7 @@ public class ReplicationBenchmark {
     }
   }
 
-  /** SAVE, with its fsync. */
+  /** Measures SAVE, including the fsync. */
   @Benchmark
   public String snapshot(Master master) throws IOException {
     return master.server.client().call("SAVE");
@@ -163,7 +165,7 @@ public class ReplicationBenchmark {
     }
   }
 
-  /** From the master's first byte until the replica has applied the last SET. */
+  /** Measures the time from sending the first byte until the replica has applied the last SET. */
   @Benchmark
   public long apply(Replica replica) throws IOException {
     replica.link.getOutputStream().write(replica.sets);

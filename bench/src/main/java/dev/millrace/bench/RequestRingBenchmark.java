@@ -20,8 +20,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures handing a batch from an I/O thread to the executor, as an idle round trip and in bursts.
- * The baseline is the JDK's bounded queue.
+ * Measures handing a batch from an I/O thread to the executor, both one batch at a time and in
+ * bursts. The baseline is the JDK's bounded queue.
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

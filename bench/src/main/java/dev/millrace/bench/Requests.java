@@ -41,7 +41,7 @@ final class Requests {
     return ascii("*2\r\n$3\r\nGET\r\n$16\r\n" + key(number) + "\r\n");
   }
 
-  /** The bytes in a region of exactly their length. */
+  /** Copies the bytes into an off-heap region of the same length. */
   static Region offHeap(byte[] bytes) {
     Region region = new Region(bytes.length);
     Memory.put(region.address(), bytes, 0, bytes.length);

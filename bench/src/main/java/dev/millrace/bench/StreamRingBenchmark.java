@@ -17,7 +17,10 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Measures the executor's cost of publishing the stream offset to the journal and the feeder. */
+/**
+ * Measures what it costs the executor to publish a new replication offset to the threads that write
+ * the AOF and feed replicas.
+ */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -62,14 +65,17 @@ public class StreamRingBenchmark {
     ring.start();
   }
 
-  /** The publishing cost alone. If the ring is full, a later event covers the offset. */
+  /**
+   * Measures publishing without waiting for the consumer. If the ring is full, the offset is left
+   * for a later event.
+   */
   @Benchmark
   public boolean announce() {
     offset += RECORD_BYTES;
     return ring.tryPublishAppended(offset, 0);
   }
 
-  /** A round trip, which shows the wake-up latency of a sleeping journal. */
+  /** Measures a round trip, which includes waking the sleeping consumer thread. */
   @Benchmark
   public long roundTrip() {
     offset += RECORD_BYTES;

@@ -63,7 +63,7 @@ class DirectoryLockTest {
             throw new java.io.UncheckedIOException(e);
           }
         });
-    // Longer than the wait for an owner that is not shutting down.
+    // 1200 ms exceeds the normal lock timeout, which applies if the owner is not shutting down.
     assertThatThrownBy(() -> next.get(1200, TimeUnit.MILLISECONDS))
         .isInstanceOf(java.util.concurrent.TimeoutException.class);
     first.close();
@@ -72,7 +72,8 @@ class DirectoryLockTest {
 
   @Test
   void shouldProceedWithoutALockIfLockingIsNotPossible() throws IOException {
-    // A missing directory stands in for a read-only one or a file system without locks.
+    // A missing directory makes locking fail, as a read-only directory or a file system without
+    // locks would.
     Path nowhere = data.resolve("missing").resolve("log");
     try (DirectoryLock unguarded =
             DirectoryLock.take(Environment.SYSTEM, nowhere, "process 1", Duration.ZERO);

@@ -29,7 +29,8 @@ class LedgerGenerationTest {
     try (LedgerGeneration generation = LedgerGeneration.create(directory)) {
       generation.append(record);
       generation.complete();
-      // A changed file name would add a file, and a larger mapping would extend one.
+      // Expect exactly the two preallocated files. This fails if Chronicle changes its file names
+      // or maps a larger size.
       assertThat(fileSizes()).containsExactlyInAnyOrder(128L << 10, 1280L << 10);
     }
     List<LedgerRecord> read = new ArrayList<>();

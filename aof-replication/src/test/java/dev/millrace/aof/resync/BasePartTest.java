@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a receiver accepts after {@code +FULLRESYNC}. */
+/** Tests how a replica validates a new or resumed snapshot transfer after {@code +FULLRESYNC}. */
 class BasePartTest {
   private static final ReplicationId ID = ReplicationId.random(new SplittableRandom(1));
   private static final byte[] CONTENT = "123456789".getBytes(StandardCharsets.US_ASCII);

@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** When a master sends the rest of a base. */
+/** Tests when a master agrees to resume an interrupted snapshot transfer. */
 class ResumePolicyTest {
   private static final long GB = 1L << 30;
   private static final SplittableRandom RANDOM = new SplittableRandom(1);

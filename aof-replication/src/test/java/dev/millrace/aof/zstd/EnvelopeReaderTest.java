@@ -197,7 +197,7 @@ class EnvelopeReaderTest {
     }
   }
 
-  /** Bytes that arrive in two parts, or in as many as a subclass chooses. */
+  /** A channel that delivers its bytes in two reads. A subclass can choose other split points. */
   private static class Pieces implements ReadableByteChannel {
     private final byte[] bytes;
     private final int pause;

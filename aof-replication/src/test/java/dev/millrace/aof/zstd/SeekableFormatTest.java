@@ -70,7 +70,8 @@ class SeekableFormatTest {
     byte[] plain = text(FRAME + 1000);
     byte[] stored = compress(plain, new byte[0]);
     int found = 0;
-    // Every bit of the first frame's header and of the seek table, and a sample of the others.
+    // Flip every bit of the first frame's header and of the seek table. Elsewhere, flip only a
+    // sample.
     for (int bit = 0; bit < stored.length * 8; ) {
       stored[bit / 8] ^= (byte) (1 << bit % 8);
       try {

@@ -16,7 +16,7 @@ final class Batch {
     this.commands = commands;
   }
 
-  /** Arguments have one byte per char. */
+  /** Encodes commands as a batch. Each char of an argument becomes one byte (ISO-8859-1). */
   static Batch of(List<List<String>> commands) {
     Batch batch = new Batch(commands.size());
     commands.forEach(
@@ -24,7 +24,7 @@ final class Batch {
     return batch;
   }
 
-  /** A line in the syntax of {@link Template}, repeated. */
+  /** Creates a batch that repeats one {@link Template} line. */
   static Batch of(String line, int times) {
     return new Template(line).batch(0, times);
   }

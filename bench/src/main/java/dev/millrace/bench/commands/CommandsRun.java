@@ -31,7 +31,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The options and the course of {@code bench/commands}. */
+/** The {@code bench/commands} benchmark: its options and main loop. */
 @Command(
     name = "bench/commands",
     mixinStandardHelpOptions = true,
@@ -116,7 +116,10 @@ public final class CommandsRun implements Callable<Integer> {
     }
   }
 
-  /** Starts the servers for workloads of which all or none need a cluster. */
+  /**
+   * Starts the servers and measures the workloads. Cluster and standalone workloads must not be
+   * mixed.
+   */
   private void measure(Lineup lineup, List<Workload> workloads, Results results)
       throws IOException, InterruptedException {
     if (workloads.isEmpty()) {
@@ -149,7 +152,7 @@ public final class CommandsRun implements Callable<Integer> {
     }
   }
 
-  /** Workloads of one kind, which begin on a fresh dataset. */
+  /** Resets the dataset, then measures workloads that all have the same kind. */
   private void measure(Measurement measurement, List<Workload> workloads, Results results)
       throws IOException {
     if (workloads.isEmpty()) {

@@ -30,13 +30,22 @@ record Measurement(
   private static final int PROBE_DEPTH = 8;
   private static final int DEPTH_MAX = 128;
 
-  /** A pipeline is as deep as a peer can serve in this time. */
+  /**
+   * The pipeline depth is chosen so that the fastest reference server needs about this much CPU
+   * time per pipeline.
+   */
   private static final double PIPELINE_MICROS = 800;
 
-  /** The kernel updates the CPU time of a running thread only at a tick, or when it sleeps. */
+  /**
+   * The pause before reading CPU times. The kernel updates a thread's CPU time only at a timer tick
+   * or when the thread sleeps.
+   */
   private static final long SETTLING_NANOS = 1_000_000;
 
-  /** A peer that replies with an error is left out, because it lacks the command. */
+  /**
+   * Measures a workload on all servers. A reference server that replies with an error is assumed to
+   * lack the command, and is skipped.
+   */
   Comparison of(Workload workload) throws IOException {
     Map<String, RunningServer> able = new LinkedHashMap<>(servers);
     double peerMicros = Double.MAX_VALUE;
@@ -85,7 +94,8 @@ record Measurement(
     if (!turn(server, step, turnNanos / 10).hasCompiler()) {
       return;
     }
-    // The compiler is also idle while a method is collecting its profile.
+    // Require two idle runs in a row, because the JIT compiler is also idle while methods are still
+    // being profiled.
     for (int idleTurns = 0; idleTurns < 2 && System.nanoTime() < deadline; ) {
       idleTurns = turn(server, step, turnNanos).isCompiling() ? 0 : idleTurns + 1;
     }

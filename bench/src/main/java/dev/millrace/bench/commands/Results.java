@@ -14,15 +14,17 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The rows that have been measured, as tables and as a chart.
+ * Collects the measurements, and renders them as tables and a chart.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class Results {
   private final List<String> contenders;
   private final Map<Kind, List<Comparison>> rows = new EnumMap<>(Kind.class);
 
-  /** Ratios compare the first contender with the best of the others. */
+  /**
+   * Creates empty results. The first server in the list is compared with the best reference server.
+   */
   Results(List<String> contenders) {
     this.contenders = contenders;
   }

@@ -175,7 +175,7 @@ final class Shapes {
   private static Step evictions(Clients clients) throws IOException {
     configure(clients, "maxmemory-policy", "allkeys-lru", "noeviction");
     Wire writer = configure(clients, "maxmemory", "20mb", "0");
-    // 50 MB of keys in a cycle, so that nearly every write finds its key evicted.
+    // Cycle through 50 MB of keys, so that nearly every key is evicted before it is written again.
     List<Batch> batches =
         IntStream.range(0, 500)
             .mapToObj(i -> Batch.of("SET c" + i + ":{k} " + "x".repeat(1000), WRITES))

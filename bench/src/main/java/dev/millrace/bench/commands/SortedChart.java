@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Draws one thin bar for each ratio, up or down from 1 on a logarithmic axis. A bar's tooltip names
- * its request. The colors are legible on light and dark pages.
+ * Draws an SVG chart with one thin bar per ratio. Bars extend up or down from 1 on a logarithmic
+ * axis. A bar's tooltip names its request. The colors are legible on light and dark pages.
  */
 final class SortedChart {
   private static final int LEFT = 40;
@@ -16,7 +16,7 @@ final class SortedChart {
   private static final int TOP = 30;
   private static final int DOUBLING = 45;
 
-  /** The axis goes from 1/8 to 8; longer bars end there. */
+  /** The axis runs from 1/8 to 8; longer bars are clipped. */
   private static final int DOUBLINGS = 3;
 
   private SortedChart() {}

@@ -15,12 +15,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A line that stands for many similar requests. The head of {@code workloads.txt} has the syntax.
+ * A one-line pattern that generates many similar requests. The syntax is described at the top of
+ * {@code workloads.txt}.
  *
- * <p>Owned by: the thread of the run.
+ * <p>Owned by: the benchmark's main thread.
  */
 final class Template {
-  /** The number of keys of each small kind in the dataset. */
+  /** The number of keys that the dataset has for each kind of small value. */
   static final int KEYS = 10_000;
 
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
@@ -31,7 +32,7 @@ final class Template {
   private final Map<String, String> named;
   private final SplittableRandom random = new SplittableRandom(1);
 
-  /** Each word that is a key of {@code named} is replaced by its value. */
+  /** Parses a template line. {@code named} maps words of the line to their replacements. */
   Template(String line, Map<String, String> named) {
     this.commands = Stream.of(line.split(" ;; ", -1)).map(Template::words).toList();
     this.named = named;
@@ -58,7 +59,7 @@ final class Template {
         .flatMap(words -> Stream.of(words.split(",", -1)));
   }
 
-  /** As {@link Workload#commands}. */
+  /** Returns the names of the commands used, in the format of {@link Workload#commands}. */
   Set<String> commandNames() {
     return commands.stream()
         .flatMap(words ->
@@ -67,11 +68,11 @@ final class Template {
         .collect(Collectors.toSet());
   }
 
-  /** The repetitions with these numbers. */
+  /** Generates {@code count} repetitions of the template, numbered from {@code first}. */
   Batch batch(int first, int count) {
     List<List<String>> all = new ArrayList<>();
     for (int number = first; number < first + count; number++) {
-      // A prime stride visits every key, and not in the order of their creation.
+      // Stepping by a prime visits every key, in an order different from the order of creation.
       int key = (int) (number * 7919L % KEYS);
       for (List<String> words : commands) {
         all.add(words.stream().map(word -> fill(word, key)).toList());

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A connection that counts its replies, and fails at an error reply.
+ * A connection that counts replies, and throws on an error reply.
  *
- * <p>Owned by: the thread of the run, as is the buffer that all connections share.
+ * <p>Owned by: the benchmark's main thread. All connections share one read buffer.
  */
 final class Wire implements Closeable {
   /** The server has replied with an error. */
@@ -72,7 +72,8 @@ final class Wire implements Closeable {
   }
 
   /**
-   * A step that cycles through these batches, each of which counts as {@code requests} requests.
+   * Returns a workload step that sends the next batch on each call, round-robin. Each batch counts
+   * as {@code requests} requests.
    */
   Workload.Step inTurn(List<Batch> batches, int requests) {
     Iterator<Batch> cycle =

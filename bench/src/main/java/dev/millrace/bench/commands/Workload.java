@@ -4,13 +4,13 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * One row of the report.
+ * A benchmark workload, which becomes one row of the report.
  *
- * @param commands the commands measured, in lower case: each name, and each name with its first
- *     argument as in {@code config|get}
+ * @param commands the lower-case names of the commands measured, both alone and with their first
+ *     argument, as in {@code config|get}
  */
 record Workload(Kind kind, String title, Set<String> commands, Opener opener) {
-  /** The tables of the report, in the order in which they are measured. */
+  /** The workload categories, in measurement order. Each has its own table in the report. */
   enum Kind {
     DATA("Commands on data"),
     SCRIPT("Scripts and functions"),
@@ -29,7 +29,10 @@ record Workload(Kind kind, String title, Set<String> commands, Opener opener) {
       return title;
     }
 
-    /** Whether its workloads run on the keys of {@code dataset.txt}, and not on an empty server. */
+    /**
+     * Whether these workloads run on the keys of {@code dataset.txt} rather than on an empty
+     * server.
+     */
     boolean usesDataset() {
       return this != CONNECTIONS && this != APPLICATION;
     }
@@ -38,7 +41,10 @@ record Workload(Kind kind, String title, Set<String> commands, Opener opener) {
   /** Prepares the workload on one server. */
   @FunctionalInterface
   interface Opener {
-    /** Only pipelines use {@code depth}, the number of requests that are sent at once. */
+    /**
+     * Connects the workload's clients. {@code depth} is the pipeline depth, which unpipelined
+     * workloads ignore.
+     */
     Step open(Clients clients, int depth) throws IOException;
   }
 

@@ -10,8 +10,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The rounds of one workload. Ratios are computed per round and then summarized, so a temporary
- * slowdown of the machine does not affect them.
+ * The samples of one workload. In each round, every server is measured once. Ratios are computed
+ * per round and then summarized, so a temporary slowdown of the machine does not affect them.
  *
  * <p>Owned by: the benchmark's main thread.
  */
@@ -30,7 +30,7 @@ public final class Comparison {
     return title;
   }
 
-  /** Adds a round, which has a sample of every contender. */
+  /** Adds one round of measurements, with one sample per server. */
   public void add(Map<String, Sample> round) {
     rounds.add(new HashMap<>(round));
   }
@@ -52,7 +52,10 @@ public final class Comparison {
     return Quartiles.of(samples(contender).stream().mapToDouble(figure)).median();
   }
 
-  /** The peer with the best median. Choosing the best peer per round would select for noise. */
+  /**
+   * Returns the reference server with the best median. Choosing the best server in each round would
+   * favor lucky outliers.
+   */
   public String bestPeer(Figure figure) {
     return peers.stream()
         .min(Comparator.comparingDouble(peer -> figure.rank(median(peer, figure::of))))

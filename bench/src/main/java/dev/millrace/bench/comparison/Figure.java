@@ -3,9 +3,9 @@ package dev.millrace.bench.comparison;
 /** A metric by which the servers are compared. */
 public enum Figure {
   THROUGHPUT,
-  /** Per request. */
+  /** CPU time per request. */
   CPU_TIME,
-  /** In percent of a core. */
+  /** CPU usage in percent of one core. */
   CPU_SHARE,
   P50,
   P99,

@@ -7,10 +7,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The servers in a run, by their role in the report.
+ * The servers in a benchmark run, grouped by their role in the report.
  *
  * @param ours this build of Millrace, once per transport
- * @param others further builds and configurations, which do not count as peers
+ * @param others additional builds and configurations, which are not reference servers
  * @param peers the reference servers; the best of them is the baseline for ratios
  */
 public record Lineup(List<Contender> ours, List<Contender> others, List<Contender> peers) {
@@ -18,14 +18,17 @@ public record Lineup(List<Contender> ours, List<Contender> others, List<Contende
     return Stream.of(ours, others, peers).flatMap(List::stream).toList();
   }
 
-  /** The contenders that have one of these titles, in the same roles. */
+  /** Returns a copy with only the servers that have these titles. */
   public Lineup only(Set<String> titles) {
     UnaryOperator<List<Contender>> kept =
         role -> role.stream().filter(each -> titles.contains(each.title())).toList();
     return new Lineup(kept.apply(ours), kept.apply(others), kept.apply(peers));
   }
 
-  /** If there are no peers, the last contender is the baseline for ratios. */
+  /**
+   * Returns the titles of the reference servers. If there are none, the last server acts as the
+   * reference.
+   */
   public List<String> peerTitles() {
     return titles(peers.isEmpty() ? List.of(all().getLast()) : peers);
   }

@@ -58,9 +58,10 @@ public final class LineupOptions {
   }
 
   /**
-   * Throws {@link IllegalArgumentException} if the options are invalid.
+   * Returns the servers that the options select. Throws {@link IllegalArgumentException} if the
+   * options are invalid.
    *
-   * @param usual the default contenders if {@code --contenders} is not given
+   * @param usual the default servers if {@code --contenders} is not given
    */
   public Lineup lineup(Contender checkout, List<String> usual, Consumer<String> warnings)
       throws IOException {
@@ -120,7 +121,7 @@ public final class LineupOptions {
     return Optional.empty();
   }
 
-  /** A peer, titled with its product and version. */
+  /** Describes a reference server, taking its title from the output of {@code --version}. */
   private static Contender peer(String program) throws IOException {
     Process process = new ProcessBuilder(program, "--version").redirectErrorStream(true).start();
     Matcher version =

@@ -32,7 +32,9 @@ public final class MachineOptions {
     return cpus == null ? List.of() : List.of("taskset", "-c", cpus);
   }
 
-  /** Applies {@code --client-cpus}. The generators inherit the cores. */
+  /**
+   * Pins this process to {@code --client-cpus}. The load generator processes inherit the affinity.
+   */
   public void pinThisProcess() throws IOException, InterruptedException {
     if (clientCpus == null) {
       return;

@@ -9,7 +9,7 @@ public final class Progress {
   private final long startNanos = System.nanoTime();
   private final Supplier<PrintWriter> out;
 
-  /** Takes a supplier because a command has no writer until it is executed. */
+  /** Takes a supplier, because a picocli command has no output writer until it runs. */
   public Progress(Supplier<PrintWriter> out) {
     this.out = out;
   }

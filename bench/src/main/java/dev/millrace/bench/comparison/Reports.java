@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 public final class Reports {
   private Reports() {}
 
-  /** A mistyped path would otherwise be noticed only after the run. */
+  /**
+   * Checks that an output file's directory exists, so that a mistyped path fails before the
+   * benchmark runs.
+   */
   public static void requireDirectoryOf(String option, @Nullable Path file) {
     if (file != null && !Files.isDirectory(file.toAbsolutePath().resolveSibling("."))) {
       throw new IllegalArgumentException(option + ": the directory of " + file + " does not exist");

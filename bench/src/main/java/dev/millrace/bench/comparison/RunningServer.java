@@ -38,7 +38,7 @@ public final class RunningServer implements Closeable {
   public void prepare() throws IOException, InterruptedException {
     ClusterNodes.begin(server);
     try (PlainClient client = new PlainClient(server.port())) {
-      // A script that starts the server without exec has another process ID.
+      // Get the PID from INFO, because the process that we started may be a wrapper script.
       pid = client.info("server", "process_id");
     }
   }
@@ -121,7 +121,8 @@ public final class RunningServer implements Closeable {
       for (Replica replica : replicas) {
         replica.close();
       }
-      // A shutdown would only fsync data that is about to be deleted.
+      // Kill the server, because a clean shutdown would only fsync data that is about to be
+      // deleted.
       server.kill();
     }
   }

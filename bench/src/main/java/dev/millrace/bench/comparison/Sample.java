@@ -28,7 +28,7 @@ public record Sample(Run run, Map<String, Long> threadNanos) {
     return 100.0 * cpuNanos() / run.nanos();
   }
 
-  /** Whether the JIT compiler was busy enough that the server is not warmed up yet. */
+  /** Whether the JIT compiler was still busy, which means that the server is not warmed up yet. */
   public boolean isCompiling() {
     return compilerMicros() > IDLE_COMPILER_SHARE_MAX * cpuMicros();
   }

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The vertical axis of a chart. Its ticks are round numbers, and the outer two enclose all values.
+ * The vertical axis of a chart. The ticks are round numbers, and all values lie between the first
+ * and last tick.
  */
 record Axis(Scale scale, List<Double> ticks) {
   /** How values map to heights. */
@@ -29,7 +30,7 @@ record Axis(Scale scale, List<Double> ticks) {
         Scale.LINEAR, IntStream.rangeClosed(0, intervals).mapToObj(i -> i * step).toList());
   }
 
-  /** For values of at least 1. */
+  /** Creates a logarithmic axis. All values must be at least 1. */
   static Axis logarithmic(double smallest, double largest) {
     List<Double> fine = enclosing(roundNumbers(1, 2, 5), smallest, largest);
     return new Axis(
@@ -45,7 +46,10 @@ record Axis(Scale scale, List<Double> ticks) {
     return numbers.subList(first, Math.max(last, first + 1) + 1);
   }
 
-  /** These digits times each power of ten, in ascending order. */
+  /**
+   * Returns each digit multiplied by each power of ten, in ascending order: for example 1, 2, 5,
+   * 10, 20, 50.
+   */
   private static List<Double> roundNumbers(int... digits) {
     List<Double> numbers = new ArrayList<>();
     for (long power = 1; power < Long.MAX_VALUE / 10; power *= 10) {

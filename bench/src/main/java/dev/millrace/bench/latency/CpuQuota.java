@@ -16,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
  * It is removed by {@link #close}, or at the end of this JVM.
  */
 final class CpuQuota implements Closeable {
-  /** The two interfaces of cgroups. */
+  /** The cgroup API version. */
   enum Version {
     V1,
     V2
@@ -53,7 +53,8 @@ final class CpuQuota implements Closeable {
               .map(line -> line.split(":", 3))
               .filter(group -> version == Version.V1 ? listsCpu(group[1]) : group[1].isEmpty())
               .map(group -> Path.of(group[2]))
-              // In version 2, only the root can have both processes and children with controllers.
+              // On cgroup v2, use the parent: a non-root cgroup that contains processes cannot
+              // enable controllers for its children.
               .map(path ->
                   version == Version.V2 && path.getParent() != null ? path.getParent() : path)
               .findFirst();
@@ -65,7 +66,7 @@ final class CpuQuota implements Closeable {
     }
   }
 
-  /** The kernel's default, which Docker and Kubernetes keep. */
+  /** The CPU quota period. This is the default of the kernel, Docker and Kubernetes. */
   private static final long PERIOD_MICROS = 100_000;
 
   private static final int REMOVAL_ATTEMPTS = 500;
@@ -115,7 +116,7 @@ final class CpuQuota implements Closeable {
     return List.of("/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", members);
   }
 
-  /** Retries, because a cgroup cannot be removed until its killed processes have exited. */
+  /** Removes the cgroup. Retries, because removal fails until the killed processes have exited. */
   @Override
   public void close() {
     for (int attempt = 1; ; attempt++) {

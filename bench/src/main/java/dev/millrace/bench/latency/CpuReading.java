@@ -7,12 +7,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * All CPU time that a server has used so far: its threads, and threads and forks that have ended.
+ * The CPU time that a server has used so far, including threads and child processes that have
+ * exited.
  */
 record CpuReading(ThreadTimes threads, long processMicros, long childrenMicros) {
   /**
-   * The process total is the sum of two counters with 10 ms ticks, so smaller differences are
-   * rounding errors.
+   * The smallest CPU time attributed to exited threads. Less than this is rounding error, because
+   * the process total comes from two counters with 10 ms resolution.
    */
   private static final long ENDED_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(30);
 

@@ -33,13 +33,16 @@ final class Curve extends LatencyCommand {
   private static final Traffic TRAFFIC =
       new Traffic(Form.MIX, CONNECTIONS, 1, 64, Traffic.Security.PLAIN);
 
-  /** Low enough that requests arrive one by one, and high enough to get that code compiled soon. */
+  /**
+   * The warm-up rate. It is low enough that requests arrive one by one, and high enough that the
+   * JIT soon compiles that code path.
+   */
   private static final double WARMUP_PER_SECOND = 15_000;
 
   /** The warm-up at each load level is shorter than the initial warm-ups by this factor. */
   private static final int LATER_WARMUP_DIVISOR = 5;
 
-  /** A run that measures the maximum is shorter than the others by this factor. */
+  /** A run that measures maximum throughput is shorter than a normal run by this factor. */
   private static final int SATURATION_DIVISOR = 3;
 
   @Option(

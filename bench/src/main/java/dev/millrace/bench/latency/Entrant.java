@@ -24,7 +24,10 @@ final class Entrant implements Saver, Closeable {
   private static final int WARM_RUNS = 2;
   private static final Order NO_LEAD_IN = () -> new Run(0, 0, 0);
 
-  /** An unmeasured lead-in lets the server finish processing INFO and adapt to the load. */
+  /**
+   * The maximum length of the unmeasured load before a measurement. This lead-in lets the server
+   * finish the preceding INFO and adapt to the load.
+   */
   private static final long LEAD_IN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** Lets the server go idle, because its CPU time is exact only while its threads sleep. */
@@ -94,13 +97,15 @@ final class Entrant implements Saver, Closeable {
     }
   }
 
-  /** Measures a closed loop. */
+  /** Measures the server at maximum throughput (closed loop). */
   Sample saturate(long nanos) throws IOException, InterruptedException {
     return measure(
         () -> load.run(leadIn(nanos), Long.MAX_VALUE), () -> load.run(nanos, Long.MAX_VALUE));
   }
 
-  /** Measures an open loop. A rate of 0 measures the idle server. */
+  /**
+   * Measures the server at a fixed request rate (open loop). A rate of 0 measures the idle server.
+   */
   Sample atRate(long nanos, double perSecond, int seed) throws IOException, InterruptedException {
     return measure(() -> run(leadIn(nanos), perSecond, ~seed), () -> run(nanos, perSecond, seed));
   }
@@ -130,10 +135,12 @@ final class Entrant implements Saver, Closeable {
     CpuReading before = CpuReading.of(process);
     Run run = explained(order);
     Thread.sleep(SETTLE_MILLIS);
-    // Read before INFO, which costs about as much as a second of being idle.
+    // Read the CPU time before sending INFO, because one INFO costs about as much CPU as an idle
+    // second.
     CpuReading after = CpuReading.of(process);
     if (saves().anySince(saves)) {
-      // A fork's CPU time is added to its parent's when it has ended.
+      // Wait for the background save, because a child process's CPU time is counted only after it
+      // exits.
       awaitQuiet();
       after = CpuReading.of(process);
     }

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures what the first clients of a restarted server and of a promoted replica see. */
+/** Measures client latency in the first seconds after a restart and after a replica's promotion. */
 @Command(
     name = "bench/latency first",
     mixinStandardHelpOptions = true,

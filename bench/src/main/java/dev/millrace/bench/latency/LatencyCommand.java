@@ -87,7 +87,10 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
     this.checkout = checkout;
   }
 
-  /** The first argument may be {@code peak} or {@code first}; otherwise the curve is measured. */
+  /**
+   * Runs the benchmark. A first argument of {@code peak} or {@code first} selects that mode; the
+   * default mode is {@link Curve}.
+   */
   public static void main(String[] arguments) throws IOException {
     System.exit(
         execute(
@@ -221,7 +224,10 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
     return given.isEmpty() ? "" : ", except " + String.join(", ", given);
   }
 
-  /** The last items of a report's list of settings. */
+  /**
+   * Describes the test conditions as Markdown list items: CPU limits, reference servers, machine
+   * and seed.
+   */
   String describeConditions() {
     return (busyCore == null ? "" : format("- A busy loop runs on core %d.\n", busyCore))
         + (quotaCores == null

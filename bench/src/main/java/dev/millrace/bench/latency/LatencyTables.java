@@ -84,7 +84,7 @@ record LatencyTables(Lineup lineup, List<Point> points) {
             format(figure == Figure.CPU_SHARE ? "%.2f" : "%,.0f", point.median(title, figure)));
   }
 
-  /** A single round has no quartiles. */
+  /** Formats the ratios, with quartiles if more than one round was measured. */
   private static String ratios(Point point, Function<Figure, Quartiles> ratio) {
     return cells(
         point,
@@ -108,7 +108,10 @@ record LatencyTables(Lineup lineup, List<Point> points) {
     return generator + " | " + busiestThreads(rounds.samples(title));
   }
 
-  /** Uses means, because a median would hide a thread that is active in only a few rounds. */
+  /**
+   * Lists the busiest threads by mean CPU usage. A median would hide a thread that is active in
+   * only a few samples.
+   */
   private static String busiestThreads(List<Sample> samples) {
     Map<String, Double> percent = new TreeMap<>();
     for (Sample sample : samples) {

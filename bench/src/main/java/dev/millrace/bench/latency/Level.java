@@ -11,7 +11,7 @@ record Level(double amount, Unit unit) {
   /** The unit of {@code amount}. */
   enum Unit {
     PER_SECOND,
-    /** Percent of the best peer's closed-loop throughput. */
+    /** Percent of the best reference server's closed-loop throughput. */
     PERCENT
   }
 
@@ -37,7 +37,10 @@ record Level(double amount, Unit unit) {
     return unit == Unit.PERCENT ? peerMaximum * amount / 100 : amount;
   }
 
-  /** Such as {@code 45 %}; empty for a fixed rate. */
+  /**
+   * Formats the level as a percentage, such as {@code 45 %}. Returns an empty string for a fixed
+   * rate.
+   */
   String share() {
     return unit == Unit.PERCENT
         ? BigDecimal.valueOf(amount).stripTrailingZeros().toPlainString() + " %"

@@ -24,8 +24,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures a write peak with nothing turned off: the AOF with its automatic rewrites, save points
- * and a replica. The servers run one after the other.
+ * Measures a write peak with the AOF, automatic rewrites, save points and a replica all enabled.
+ * The servers run one after the other.
  */
 @Command(
     name = "bench/latency peak",
@@ -128,7 +128,8 @@ final class Peak extends LatencyCommand {
       entrant.server().attachReplica(replicaProgram(contender), machine.serverPrefix());
       entrant.server().awaitReplicas();
       entrant.warmUpAtRate(warmupNanos(), perSecond);
-      // Every server begins with a new base, however long its warm-up was.
+      // Rewrite the AOF first, so that every server starts from the same state regardless of its
+      // warm-up.
       entrant.awaitQuiet();
       entrant.admin().call("BGREWRITEAOF");
       entrant.server().awaitReplicas();
@@ -142,7 +143,10 @@ final class Peak extends LatencyCommand {
     }
   }
 
-  /** An older Redis cannot load the RDB file of a newer peer. */
+  /**
+   * Chooses the replica's executable. A reference server uses its own, because an older Redis could
+   * not load its RDB file.
+   */
   private String replicaProgram(Contender contender) {
     return lineup.peers().contains(contender)
         ? contender.program().getFirst()
@@ -176,7 +180,7 @@ final class Peak extends LatencyCommand {
     return head + describeConditions() + (results.isEmpty() ? "" : tables());
   }
 
-  /** After a failure, the tables cover only the servers that were measured. */
+  /** Renders the result tables. After a failure, they cover only the servers that were measured. */
   private String tables() {
     Map<String, Sample> round = new HashMap<>();
     results.forEach(result -> round.put(result.title, result.sample));

@@ -5,9 +5,9 @@ import dev.millrace.bench.comparison.Figure;
 import java.util.List;
 
 /**
- * The rounds at one load.
+ * The measurements at one load level.
  *
- * @param peerMaximum the requests per second that a level in percent refers to
+ * @param peerMaximum the requests per second that count as 100 % load
  */
 record Point(Level level, double peerMaximum, Comparison rounds) {
   static final List<Figure> FIGURES =
@@ -17,7 +17,7 @@ record Point(Level level, double peerMaximum, Comparison rounds) {
     return level.perSecond(peerMaximum);
   }
 
-  /** An idle server has no latency. */
+  /** Whether the metric exists at this load level. An idle server has CPU usage but no latency. */
   boolean has(Figure figure) {
     return !level.isIdle() || figure == Figure.CPU_SHARE;
   }

@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Measures each server once per round, in random order. Save points and AOF rewrites are enabled,
- * so a server may save during another server's turn; that turn is then repeated. A save in the
- * server's own turn is part of the measurement.
+ * Measures the servers one at a time, in random order. Save points and AOF rewrites are enabled. If
+ * another server saves during a measurement, the measurement is repeated. A save by the measured
+ * server counts as part of its result.
  *
  * <p>Owned by: the benchmark's main thread.
  */
@@ -35,7 +35,7 @@ final class Turns<S extends Saver> {
     this.random = random;
   }
 
-  /** Runs one round on the given servers and returns their samples by title. */
+  /** Measures each of the given servers once, and returns the samples by server title. */
   Map<String, Sample> play(List<S> players, Turn<S> turn) throws IOException, InterruptedException {
     List<S> order = new ArrayList<>(players);
     Collections.shuffle(order, random);

@@ -28,7 +28,7 @@ public final class ClosedLoop {
     this(port, connections, pipeline, form, "x".repeat(valueBytes), keys);
   }
 
-  /** Uses the given ASCII string as the value. */
+  /** Creates a generator that writes the given ASCII string as every value. */
   public ClosedLoop(
       int port, int connections, int pipeline, Form form, String value, KeyDraw keys) {
     this.port = port;

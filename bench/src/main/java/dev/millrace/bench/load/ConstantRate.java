@@ -44,7 +44,7 @@ public final class ConstantRate {
     this(port, connections, form, "x".repeat(valueBytes), keys);
   }
 
-  /** Uses the given ASCII string as the value. */
+  /** Creates a generator that writes the given ASCII string as every value. */
   public ConstantRate(int port, int connections, Form form, String value, KeyDraw keys) {
     this.port = port;
     this.connections = connections;
@@ -56,10 +56,16 @@ public final class ConstantRate {
     final Connection connection;
     final long[] due = new long[OUTSTANDING_MAX];
 
-    /** Written by the sender after the time is stored, read by the receiver. */
+    /**
+     * The number of requests sent. The sender increments it after storing the time in {@code due};
+     * the receiver reads it.
+     */
     final AtomicLong sent = new AtomicLong();
 
-    /** Written by the receiver, read by the sender to check for free slots in {@code due}. */
+    /**
+     * The number of replies received. The receiver writes it; the sender reads it to check for free
+     * slots in {@code due}.
+     */
     final AtomicLong answered = new AtomicLong();
 
     Client(Connection connection) {
@@ -104,8 +110,8 @@ public final class ConstantRate {
           clients.add(client);
           client.connection.register(selector, client);
         }
-        // Promote long-lived objects now. Copying them in a young collection during the run takes
-        // 100 ms, which would look like a server stall.
+        // Move long-lived objects to the old generation now. During the run, a young collection
+        // would take 100 ms to copy them, which would look like a server stall.
         System.gc();
         long start = System.nanoTime() + SETTLE_NANOS;
         Future<?> sender =

@@ -23,7 +23,7 @@ public enum Form {
   ZADD("ZADD myzset # element:#"),
   XADD("XADD mystream * myfield $"),
 
-  /** For the value and the keys that {@code bench/json} sets up. */
+  /** The JSON requests need the document and keys that {@code bench/json} sets up. */
   JSON_SET("JSON.SET doc:# . $"),
   JSON_GET("JSON.GET doc:#"),
   JSON_FIELD("JSON.GET doc:# $.address.city"),
@@ -44,7 +44,7 @@ public enum Form {
     this.requests = Arrays.stream(requests).map(each -> List.of(each.split(" ", -1))).toList();
   }
 
-  /** Looks up a form by name, ignoring case. */
+  /** Looks up a request template by name, ignoring case. */
   public static Form named(String name) {
     return Arrays.stream(values())
         .filter(form -> form.name().equalsIgnoreCase(name))

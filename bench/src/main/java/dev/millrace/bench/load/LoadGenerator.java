@@ -80,7 +80,10 @@ public final class LoadGenerator implements AutoCloseable {
     return new NativeLoad(command);
   }
 
-  /** Sets the given number of keys to the values that this generator's GETs expect. */
+  /**
+   * Fills the server with the given number of keys, using the values that this generator's GETs
+   * expect.
+   */
   public void fill(int port, int keys, int valueBytes) throws IOException, InterruptedException {
     int pipeline = Math.clamp(FILL_BATCH_BYTES / (valueBytes + 1), 1, FILL_PIPELINE_MAX);
     Traffic sets = new Traffic(Form.SET, FILL_CLIENTS, pipeline, valueBytes, Security.PLAIN);
@@ -95,7 +98,8 @@ public final class LoadGenerator implements AutoCloseable {
       numbers.putInt(key.applyAsInt(i));
     }
     Path file = directory.resolve(name);
-    // A new file, because truncating the old one would crash a process that still maps it.
+    // Delete the old file first, because truncating it would crash a process that still has it
+    // mapped.
     Files.deleteIfExists(file);
     return Files.write(file, numbers.array());
   }

@@ -14,7 +14,7 @@ final class RequestBatch {
   private static final int DIGITS = 12;
   private static final int GROUP = 10_000;
 
-  /** The four ASCII digits of each number, packed little-endian. */
+  /** Lookup table from each number below 10,000 to its four ASCII digits, packed little-endian. */
   private static final int[] FOUR_DIGITS = new int[GROUP];
 
   static {
@@ -32,9 +32,10 @@ final class RequestBatch {
   private final KeyDraw keys;
 
   /**
-   * Encodes a batch of requests of one form, all with the given ASCII value.
+   * Encodes a batch of requests from the templates of a {@link Form}, all with the given ASCII
+   * value.
    *
-   * @param first the index of the first template, if the form has several
+   * @param first the index of the template to start with, if there are several
    */
   RequestBatch(Form form, int first, int requests, String value, KeyDraw keys) {
     StringBuilder text = new StringBuilder();

@@ -41,10 +41,10 @@ public final class SteadyLoad implements AutoCloseable {
   }
 
   /**
-   * The latencies in microseconds since the previous call, or since the start.
+   * Returns the latencies in microseconds since the previous call, or since the start.
    *
-   * @throws IOException if the load has stopped early, after a failure or at its request limit, and
-   *     not by {@link #close}
+   * @throws IOException if the load stopped before {@link #close}, because it failed or reached its
+   *     request limit
    */
   public Histogram latencies() throws IOException, InterruptedException {
     if (running.isDone()) {

@@ -1,8 +1,8 @@
 /**
- * Load generators. {@link dev.millrace.bench.load.LoadGenerator} runs a C program that is cheaper
- * than any server and checks every reply, for comparisons of throughput and latency. {@link
- * dev.millrace.bench.load.ClosedLoop} and {@link dev.millrace.bench.load.ConstantRate} run in this
- * JVM and only count replies, for background load and for latency at a fixed rate.
+ * Load generators. {@link dev.millrace.bench.load.LoadGenerator} is for comparing throughput and
+ * latency: it runs a C program that checks every reply and uses less CPU than any server. {@link
+ * dev.millrace.bench.load.ClosedLoop} and {@link dev.millrace.bench.load.ConstantRate} are for
+ * background load and for latency at a fixed rate: they run in this JVM and only count replies.
  */
 @NullMarked
 package dev.millrace.bench.load;

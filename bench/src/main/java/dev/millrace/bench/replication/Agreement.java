@@ -148,7 +148,10 @@ final class Agreement implements Callable<Integer> {
     return side;
   }
 
-  /** A voter's configuration includes its own address, so the port is chosen before it starts. */
+  /**
+   * Starts a voter. The port is chosen in advance, because the voter's configuration includes its
+   * own address.
+   */
   private MeasuredServer voter(Contender millrace) throws IOException, InterruptedException {
     int port = MeasuredServer.freePort();
     return new MeasuredServer(
@@ -195,7 +198,8 @@ final class Agreement implements Callable<Integer> {
   }
 
   /**
-   * Repeatedly kills the leader. Returns the sorted times until the other node accepted a write.
+   * Kills the leader repeatedly and returns the sorted failover times. A failover ends when the
+   * other node accepts a write.
    */
   private List<Double> killLeaders(Side group) throws IOException, InterruptedException {
     List<Double> times = new ArrayList<>();

@@ -18,8 +18,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Measures how fast a replica applies missed writes. The contenders replicate from one stock
- * master. They are paused during the writes and then resumed one at a time.
+ * Measures how fast a replica applies missed writes. All servers under test replicate from one
+ * stock Redis master. The replicas are paused during the writes and then resumed one at a time.
  *
  * <p>Owned by: the main thread.
  */

@@ -24,7 +24,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * A master and a replica of the same program on a slow link, with and without compression.
+ * Measures replication over a slow link, with and without compression. Master and replica run the
+ * same server program.
  *
  * <p>Owned by: the main thread.
  */
@@ -166,7 +167,7 @@ final class CompressedLinks implements Callable<Integer> {
         table.decimal("peak: master's CPU time, s", (master.facts().cpuMicros() - cpuMicros) / 1e6);
       }
       table.count("full syncs after the first", client.info("stats", "sync_full") - 1);
-      // A shutdown would wait for the replica.
+      // Kill the master, because a clean shutdown would wait for the replica.
       master.kill();
     }
   }
@@ -203,7 +204,10 @@ final class CompressedLinks implements Callable<Integer> {
   /** The result of one write phase. */
   private record Load(long streamBytes, long lagNanosMax) {}
 
-  /** Writes at a multiple of the link's rate, and samples the age of the oldest unapplied write. */
+  /**
+   * Writes at a multiple of the link's bandwidth, and samples the replica's lag (the age of the
+   * oldest unapplied write).
+   */
   private Load write(
       PlainClient client,
       Replica replica,

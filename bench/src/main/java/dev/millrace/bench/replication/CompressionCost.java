@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 
 /**
  * Measures the cost of {@code aof-compression} during a write peak: latency at a given rate, and
- * throughput at saturation. The settings alternate, each round on a new server.
+ * throughput at saturation. Runs with and without compression alternate, each on a new server.
  *
  * <p>Owned by: the main thread.
  */
@@ -50,7 +50,7 @@ final class CompressionCost implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  /** The result of a peak, and the segments' compression ratio at its end. */
+  /** The result of one write peak, and the AOF's compression ratio afterwards. */
   private record Peak(ShopLoad.Outcome outcome, double ratio) {
     double millisAt(double percentile) {
       return outcome.micros().getValueAtPercentile(percentile) / 1000.0;

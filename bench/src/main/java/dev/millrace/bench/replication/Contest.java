@@ -89,7 +89,10 @@ final class Contest {
     return millrace.with(millrace.title(), directives(millraceDirectives));
   }
 
-  /** Millrace, followed by the others unless {@code --millrace-only} is set. */
+  /**
+   * Returns the servers to measure: Millrace, then the given ones unless {@code --millrace-only} is
+   * set.
+   */
   List<Contender> contenders(Contender... others) {
     List<Contender> all = new ArrayList<>(List.of(millrace()));
     if (!millraceOnly) {
@@ -167,7 +170,7 @@ final class Contest {
     return text.toString();
   }
 
-  /** For an even count, returns the upper of the two middle values. */
+  /** Returns the median. For an even count, that is the upper of the two middle values. */
   static double median(List<Double> figures) {
     return figures.stream().sorted().toList().get(figures.size() / 2);
   }

@@ -27,17 +27,17 @@ enum LargeValue {
   private static final String DAY_SECONDS = "86400";
   private static final int CONSUMERS = 10;
 
-  /** A filter that does not scale takes 1.2 bytes per item at an error rate of 1 %. */
+  /** A NONSCALING Bloom filter takes 1.2 bytes per item at an error rate of 1 %. */
   private static final double BLOOM_ITEMS_PER_BYTE = 1 / 1.2;
 
-  /** One item for each 500 bytes touches every page of the filter. */
+  /** Adding one item per 500 bytes of the Bloom filter is enough to touch all its memory pages. */
   private static final int BLOOM_ITEMS_PER_ELEMENT = 2;
 
   String title() {
     return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
-  /** Whether the server has the commands of this type. */
+  /** Whether the server supports this value type. */
   boolean isKnownTo(PlainClient client) throws IOException {
     String probe =
         switch (this) {
@@ -75,7 +75,10 @@ enum LargeValue {
     };
   }
 
-  /** The n-th write. It modifies a random element or one end, keeping the size roughly constant. */
+  /**
+   * Returns the n-th write command. It modifies a random element or one end of the value, and keeps
+   * the value's size roughly constant.
+   */
   String write(long number, long elements, SplittableRandom random) {
     long element = random.nextLong(elements);
     String offset = Long.toString(element * ELEMENT_BYTES);
@@ -91,7 +94,7 @@ enum LargeValue {
           switch (turn) {
             case 0 -> add(element);
             case 1 -> command("LPOP", KEY);
-            // An index far from both ends would mostly measure list traversal.
+            // Stay near the head, because LSET in the middle would mostly measure list traversal.
             default ->
                 command(
                     "LSET", KEY, Long.toString(element % Math.min(elements / 2, 10_000)), ELEMENT);

@@ -47,7 +47,7 @@ final class LargeValueWriter implements AutoCloseable {
     }
   }
 
-  /** The longest wait since the last call, in milliseconds. */
+  /** Returns the maximum write latency since the last call, in milliseconds. */
   double takeLongestMillis() throws IOException {
     if (failure != null) {
       throw new IOException("a write failed", failure);

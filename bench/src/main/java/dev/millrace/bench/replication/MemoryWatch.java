@@ -49,8 +49,9 @@ final class MemoryWatch implements AutoCloseable {
   /**
    * Starts sampling.
    *
-   * @param withChildren whether to also walk the pages of the process and its children once per
-   *     second, which costs the kernel tens of milliseconds for gigabytes
+   * @param withChildren whether to also measure the combined memory of the process and its
+   *     children, once per second. For gigabytes of memory, each such measurement costs the kernel
+   *     tens of milliseconds
    */
   MemoryWatch(MeasuredServer server, boolean withChildren) throws IOException {
     this.server = server;

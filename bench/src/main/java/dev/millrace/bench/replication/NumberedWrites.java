@@ -60,7 +60,9 @@ final class NumberedWrites {
     return acknowledgedNanos.stream().filter(each -> each - nanos >= 0).count() * PIPELINE;
   }
 
-  /** For each key, the number of the write that the server has, or -1 if it lacks the key. */
+  /**
+   * Returns, for each key, the sequence number in its stored value, or -1 if the key is missing.
+   */
   long[] stored(PlainClient client) throws IOException {
     long[] stored = new long[keys];
     for (int first = 0; first < keys; first += READ_PIPELINE) {
@@ -77,7 +79,10 @@ final class NumberedWrites {
     return stored;
   }
 
-  /** The acknowledgement times of the writes that are newer than what is {@link #stored}. */
+  /**
+   * Summarizes the acknowledgement times of the lost writes. A write is lost if {@link #stored}
+   * shows an older value for its key.
+   */
   LongSummaryStatistics lost(long[] stored) {
     LongSummaryStatistics lost = new LongSummaryStatistics();
     for (long write = 0; write < acknowledged(); write++) {

@@ -113,7 +113,7 @@ final class Outage implements Callable<Integer> {
     Table table = new Table();
     measure(contest.millrace(), contest.redisServer(), table);
     for (Contender peer : others) {
-      // The replica runs the peer's own binary, because an older server cannot load a newer RDB.
+      // Use the master's binary for the replica, because an older server cannot load a newer RDB.
       String replica = peer.program().getFirst();
       measure(peer.with(peer.title() + ", default backlog", List.of()), replica, table);
       measure(
@@ -128,7 +128,8 @@ final class Outage implements Callable<Integer> {
   }
 
   /**
-   * A backlog just large enough for the outage, so that the peer's memory use is not overstated.
+   * Returns a backlog size that just covers the outage, so that the reference server's memory use
+   * is not overstated.
    */
   private long sufficientBacklogMegabytes() {
     double writes = dataset.rate() * (seconds + RECONNECT_SECONDS);
@@ -256,7 +257,10 @@ final class Outage implements Callable<Integer> {
     }
   }
 
-  /** A snapshot or rewrite that the burst has started would otherwise disturb the baseline. */
+  /**
+   * Waits for any snapshot or rewrite triggered by the write burst, so that it does not disturb the
+   * baseline.
+   */
   @SuppressWarnings("BusyWait") // INFO can only be polled
   private void awaitSnapshots(PlainClient master) throws IOException, InterruptedException {
     long start = System.nanoTime();

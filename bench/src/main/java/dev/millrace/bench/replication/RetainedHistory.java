@@ -15,8 +15,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * How much of the replication stream fits into a retention size, with plain and with compressed
- * segments. The master is written to until retention has deleted half of that size.
+ * Measures how much of the replication stream fits into {@code aof-retention-size}, with and
+ * without compression. Writing continues until the deleted part of the stream reaches half the
+ * retention size.
  *
  * <p>Owned by: the main thread.
  */
@@ -74,7 +75,10 @@ final class RetainedHistory implements Callable<Integer> {
     return (long) (retentionMegabytes * Contest.MEGABYTE);
   }
 
-  /** Returns the minimum retained history, in bytes. */
+  /**
+   * Measures one compression setting. Returns the shortest retained stream length observed, in
+   * bytes.
+   */
   private long measure(String compression, ShopLoad load, Table table)
       throws IOException, InterruptedException {
     Contender contender = CompressionCost.contender(contest, compression);

@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The master's CPU time for sending its whole stream by PSYNC: from plain and from compressed
- * segments, on a plain and on a compressed link. The reader discards what it gets.
+ * Measures the master's CPU time for sending its whole replication stream by PSYNC. Covers all
+ * combinations of plain or compressed segments with a plain or compressed link. The receiver
+ * discards the data.
  *
  * <p>Owned by: the main thread.
  */
@@ -69,7 +70,8 @@ final class SendingCost {
     table.contender(title);
     for (String link : List.of("plain", "zstd")) {
       contest.say("sending %s on a %s link", title, link);
-      // The first round verifies the checksums, and warms up the JIT compiler.
+      // The first transfer is not measured: it verifies the checksums and warms up the JIT
+      // compiler.
       long received = receive(master, client, link);
       long cpuMicros = master.facts().cpuMicros();
       for (int i = 0; i < rounds; i++) {
@@ -82,7 +84,10 @@ final class SendingCost {
     }
   }
 
-  /** Returns the number of bytes received. The master ignores an unknown capability. */
+  /**
+   * Fetches the whole stream by PSYNC and returns the number of bytes received. The master ignores
+   * an unknown capability such as "plain".
+   */
   private static long receive(MeasuredServer master, PlainClient client, String capability)
       throws IOException {
     Map<String, String> before = client.info("replication");

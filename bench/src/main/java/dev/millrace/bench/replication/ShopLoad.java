@@ -32,7 +32,10 @@ final class ShopLoad {
   private static final int SESSION_BYTES = 620;
   private static final long SEED = 1;
 
-  /** A pipeline's latency is measured from its scheduled time. */
+  /**
+   * The throughput and latencies of a run. A pipeline's latency is measured from its scheduled
+   * time.
+   */
   record Outcome(double writesPerSecond, Histogram micros) {}
 
   private final int sessions;

@@ -8,9 +8,9 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 /**
- * The seeded writes of a web shop. By count, 45 % are JSON sessions of about 620 bytes with an
- * expiry, 35 % are counters, and 20 % are events in capped Redis Streams. A session keeps its
- * random IDs and tokens, and changes its cart, page and time.
+ * Generates the writes of a simulated web shop from a seed. By count, 45 % are JSON sessions of
+ * about 620 bytes with an expiry, 35 % are counters, and 20 % are events in capped Redis Streams. A
+ * session update changes the cart, page and time, but keeps the random IDs and tokens.
  *
  * <p>Owned by: one thread.
  */

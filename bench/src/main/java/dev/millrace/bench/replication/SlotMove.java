@@ -23,9 +23,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Migrates the slots that hold a master's whole dataset to another master under write load: with
- * CLUSTER MIGRATION on Millrace, with redis-cli on Redis. Verifies that the combined dataset is
- * unchanged and that no acknowledged write is lost.
+ * Measures migrating a master's whole dataset to another master under write load. Millrace uses
+ * CLUSTER MIGRATION, and Redis uses redis-cli. Verifies that the combined dataset is unchanged and
+ * that no acknowledged write is lost.
  *
  * <p>Owned by: the main thread.
  */
@@ -277,7 +277,10 @@ final class SlotMove implements Callable<Integer> {
     return said.strip();
   }
 
-  /** Polls, because the source deletes the migrated keys asynchronously. */
+  /**
+   * Polls until the combined digest matches, because the source deletes the migrated keys
+   * asynchronously.
+   */
   private static void awaitDigest(List<MeasuredServer> nodes, BigInteger wanted)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + DELETED_NANOS_MAX;

@@ -208,7 +208,10 @@ final class SlotWriters implements AutoCloseable {
       }
     }
 
-    /** Returns an empty list if the node is unreachable. The next call reconnects. */
+    /**
+     * Sends the commands and returns the replies, or an empty list if the node is unreachable. The
+     * next call reconnects.
+     */
     private List<String> answers(int port, List<String> commands) throws IOException {
       if (commands.isEmpty()) {
         return commands;

@@ -19,8 +19,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * A write peak on a slow volume that ends with {@code kill -9}: the write throughput, the latency
- * of reads meanwhile, and the acknowledged writes that are missing after a restart.
+ * Runs a write peak on a slow volume, then kills the server with {@code kill -9}. Measures write
+ * throughput, read latency, and how many acknowledged writes are missing after the restart.
  *
  * <p>Owned by: the main thread.
  */
@@ -177,7 +177,8 @@ final class SlowVolume implements Callable<Integer> {
               + ": no fsync was delayed. The server ignores LD_PRELOAD, or it did not fsync"
               + " during the peak.");
     }
-    // A pipeline of each writer may have been written before the limit, and acknowledged after it.
+    // Exclude one pipeline per writer, which may have reached the disk before throttling began but
+    // been acknowledged later.
     long inFlight = (long) contest.connections() * NumberedWrites.PIPELINE;
     long recoveredBytes = (peak.acknowledged() - peak.lost() - inFlight) * valueBytes;
     if (volumeMegabytes > 0 && volume.limitedBytes() < recoveredBytes / 2) {

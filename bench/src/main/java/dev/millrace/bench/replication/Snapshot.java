@@ -157,8 +157,8 @@ final class Snapshot implements Callable<Integer> {
       writer.takeLongestMillis();
       long nanos = save(client);
       Thread.sleep(Contest.SETTLE_MILLIS);
-      // Copy-on-write does not increase Redis's own RSS, because the child keeps the original
-      // pages.
+      // Add the copy-on-write size. It is missing from Redis's own RSS, because the child keeps the
+      // original pages.
       long growth =
           server.facts().residentPeakBytes()
               - before

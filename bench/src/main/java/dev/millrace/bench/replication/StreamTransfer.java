@@ -28,9 +28,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Compares a PSYNC of the whole stream from segment files with a bare sendfile of the same files,
- * to show how close a resync gets to the hardware limit. The two alternate over loopback, with the
- * same reader, which discards the data.
+ * Shows how close a resync gets to the hardware limit. Compares a PSYNC served from segment files
+ * with a bare sendfile of the same files. Both transfers run alternately over loopback, and the
+ * same reader discards the data.
  *
  * <p>Owned by: the main thread.
  */

@@ -73,8 +73,8 @@ final class ThrottledLink implements AutoCloseable {
         Thread.ofPlatform().daemon().name("link-down").start(() -> carryDown(server, client));
         Thread.ofPlatform().daemon().name("link-up").start(() -> carryUp(client, server));
       } catch (IOException e) {
-        // The proxy was closed, or the server is down, which the benchmark's next request will
-        // detect.
+        // The proxy was closed or the server is down. If the server is down, the benchmark's next
+        // request fails.
         return;
       }
     }
@@ -118,7 +118,10 @@ final class ThrottledLink implements AutoCloseable {
     }
   }
 
-  /** Counts a close by the server, which appears as EOF, or as a reset if it left data unread. */
+  /**
+   * Reads from the server and counts its disconnects. A disconnect appears as EOF, or as a reset if
+   * the server left data unread.
+   */
   private int read(InputStream in, byte[] buffer, long left) throws IOException {
     int n = -1;
     try {
@@ -136,7 +139,10 @@ final class ThrottledLink implements AutoCloseable {
     sockets.remove(server);
   }
 
-  /** Unused bandwidth carries over for at most one slice. */
+  /**
+   * Sleeps until the next throttling interval. Unused bandwidth carries over for at most one
+   * interval.
+   */
   private static long awaitNextSlice(long slice) throws InterruptedException {
     long nanos = TimeUnit.MILLISECONDS.toNanos(SLICE_MILLIS);
     long next = Math.max(slice, System.nanoTime() - nanos) + nanos;

@@ -28,7 +28,10 @@ final class WritePeak implements AutoCloseable {
   private static final int READ_PIPELINE_MAX = 256;
   private static final int HISTOGRAM_DIGITS = 3;
 
-  /** Bounds the work after the kill if the offered rate is far beyond any server's. */
+  /**
+   * The minimum spacing of the unanswered requests recorded after the kill. Limits the recording
+   * work if the request rate is extremely high.
+   */
   private static final long UNANSWERED_INTERVAL_NANOS_MIN = 1_000_000;
 
   private static final long NOT_YET = Long.MAX_VALUE;
@@ -42,9 +45,9 @@ final class WritePeak implements AutoCloseable {
   record Load(int writers, double rate, int keys, int valueBytes) {}
 
   /**
-   * What the clients saw from {@link #beginMeasuring} until the kill.
+   * The clients' results from {@link #beginMeasuring} until the server was killed.
    *
-   * @param lostNanos from the acknowledgement of the first lost write to that of the last
+   * @param lostNanos the time between the acknowledgements of the first and the last lost write
    */
   record Outcome(
       long nanos,
@@ -94,8 +97,8 @@ final class WritePeak implements AutoCloseable {
   }
 
   /**
-   * Pipelines the reads that are due. One at a time, the reader would fall ever further behind once
-   * a round trip took longer than its interval, and report its own queue as a stall of the server.
+   * Sends all due reads in one pipeline. Without pipelining, the reader would fall behind whenever
+   * a round trip exceeds the request interval, and its own backlog would look like a server stall.
    */
   private static long read(PlainClient client, long due) throws IOException {
     long reads = Math.min(due, READ_PIPELINE_MAX);
@@ -152,7 +155,10 @@ final class WritePeak implements AutoCloseable {
     measuredFrom = elapsed();
   }
 
-  /** Called just before the kill: from now on a broken connection is not a failure. */
+  /**
+   * Must be called just before the server is killed. Afterwards, a broken connection is not a
+   * failure.
+   */
   void expectKill() {
     killedAt = elapsed();
   }

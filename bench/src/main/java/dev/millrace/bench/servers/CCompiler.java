@@ -17,7 +17,10 @@ import java.util.Objects;
  * @param packages the Debian packages that the sources need
  */
 public record CCompiler(String program, String purpose, String packages) {
-  /** Compiles these resources of the owner's package; they are copied next to the output. */
+  /**
+   * Copies the C sources next to the output file and compiles them. They are resources in the
+   * package of {@code owner}.
+   */
   public void compile(Class<?> owner, List<String> files, Path output, List<String> options)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of(program, "-O2", "-o", output.toString()));

@@ -15,7 +15,7 @@ import java.util.List;
  * @param own directives for this contender only, appended after the common ones
  */
 public record Contender(String title, List<String> program, List<String> own) {
-  /** Millrace, started with the launcher of the checkout that the benchmark script belongs to. */
+  /** Returns the Millrace server of this checkout, started through its launcher script. */
   public static Contender millrace() throws IOException {
     String home = System.getProperty("millrace.home");
     if (home == null) {
@@ -31,8 +31,8 @@ public record Contender(String title, List<String> program, List<String> own) {
   }
 
   /**
-   * Parses {@code TITLE=PATH}. Arguments may follow the path, separated by spaces; from the first
-   * {@code --name} on they are directives, which override the common ones.
+   * Parses {@code TITLE=PATH}, optionally followed by space-separated arguments. The first {@code
+   * --name} and all later arguments are directives, which override those common to all servers.
    */
   public static Contender given(String text) {
     int equals = text.indexOf('=');
@@ -49,7 +49,9 @@ public record Contender(String title, List<String> program, List<String> own) {
         text.substring(0, equals), program, words.subList(program.size(), words.size()));
   }
 
-  /** A server runs in a directory of its own, where a relative path would not be found. */
+  /**
+   * Makes a relative program path absolute, because each server runs in its own working directory.
+   */
   private static String absolute(String program) {
     return program.contains("/") ? Path.of(program).toAbsolutePath().toString() : program;
   }

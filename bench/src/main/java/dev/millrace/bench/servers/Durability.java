@@ -26,7 +26,8 @@ public enum Durability {
   }
 
   /**
-   * Also disables snapshots and AOF rewrites, so that one round's writes cannot slow down another.
+   * Returns the command-line directives. They also disable snapshots and AOF rewrites, so that one
+   * measurement's writes cannot slow down the next.
    */
   public List<String> directives() {
     List<String> all = new ArrayList<>();

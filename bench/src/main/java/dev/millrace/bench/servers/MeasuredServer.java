@@ -9,8 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A benchmarked server on a free port with its own data directory. Both are released by {@link
- * #close}, or at JVM exit.
+ * A benchmarked server on a free port with its own data directory. The server is stopped and the
+ * directory deleted by {@link #close}, or at JVM exit.
  *
  * <p>Owned by: the thread that started it.
  */
@@ -86,12 +86,15 @@ public final class MeasuredServer extends ServerProcess {
     super.close();
   }
 
-  /** The total size of the files in its directory. */
+  /** Returns the total size of the files in the data directory. */
   public long diskBytes() {
     return bytesOf(directory.toFile());
   }
 
-  /** {@link File} reports a file that the server has just deleted as empty, and does not throw. */
+  /**
+   * Sums file sizes recursively. Uses {@link File}, which returns 0 instead of throwing if the
+   * server has just deleted a file.
+   */
   private static long bytesOf(File file) {
     File[] children = file.listFiles();
     return children == null
@@ -104,7 +107,8 @@ public final class MeasuredServer extends ServerProcess {
   public void close() {
     process().destroy();
     awaitEnd();
-    // After killAndStart, the restarted server may have been closed first.
+    // After killAndStart, the restarted instance shares this directory and may have deleted it
+    // already.
     if (Files.exists(directory)) {
       delete(directory);
     }

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
  * <p>Immutable and thread-safe.
  */
 public final class ProcessFacts {
-  // Indexes start at field 3, because the process name (field 2) may contain spaces.
+  // Field numbers of /proc/PID/stat, minus 3. Parsing starts after the process name (field 2),
+  // which may contain spaces.
   private static final int USER_TICKS = 14 - 3;
   private static final int SYSTEM_TICKS = 15 - 3;
   private static final int CHILDREN_USER_TICKS = 16 - 3;
@@ -55,7 +56,9 @@ public final class ProcessFacts {
     return micros(CHILDREN_USER_TICKS, CHILDREN_SYSTEM_TICKS);
   }
 
-  /** The CPU time of the thread with this name, which is more precise than that of the process. */
+  /**
+   * Returns the CPU time of the named thread. This has a finer resolution than {@link #cpuMicros}.
+   */
   public long threadCpuNanos(String name) throws IOException {
     try (Stream<Path> threads = Files.list(directory.resolve("task"))) {
       for (Path thread : threads.toList()) {

@@ -65,8 +65,8 @@ public final class Replica implements AutoCloseable {
   }
 
   /**
-   * Waits until the link is up and the replica has reached the master's offset of one poll (10 ms)
-   * earlier, so that the master may keep taking writes.
+   * Waits until the link is up and the replica has caught up. The target is the master's offset
+   * from 10 ms earlier, so this also works while the master takes writes.
    *
    * @return the time taken in nanoseconds, or empty after {@code nanosMax}
    */

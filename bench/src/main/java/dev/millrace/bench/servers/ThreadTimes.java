@@ -20,7 +20,7 @@ public final class ThreadTimes {
 
   private final Map<Path, Task> tasks = new HashMap<>();
 
-  /** Reads the times of this process. */
+  /** Reads the CPU times of the given process's threads. */
   public ThreadTimes(long pid) throws IOException {
     try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/proc/" + pid + "/task"))) {
       for (Path task : all) {

@@ -11,7 +11,8 @@ import java.util.List;
 
 /**
  * Throttles the disk I/O of one server at a time through a preloaded library ({@code throttle.c}).
- * The limits and the library's counters are in a file that the server maps: {@code struct volume}.
+ * The limits and counters are shared through a memory-mapped file, laid out as {@code struct
+ * volume}.
  *
  * <p>Owned by: the benchmark's main thread.
  */
@@ -39,7 +40,8 @@ public final class ThrottledVolume implements AutoCloseable {
 
   /** Clears the limits and the counters, and returns the prefix of the next server's command. */
   public List<String> prepare() throws IOException {
-    // A new file, because truncating the old one would crash a process that still maps it.
+    // Delete the old file first, because truncating it would crash a process that still has it
+    // mapped.
     Files.deleteIfExists(state);
     Files.write(state, new byte[STATE_BYTES]);
     return List.of("env", "LD_PRELOAD=" + library, "SLOW_VOLUME=" + state);
@@ -57,7 +59,7 @@ public final class ThrottledVolume implements AutoCloseable {
     return counter(DELAYED_FSYNCS_POSITION);
   }
 
-  /** How many bytes the server has written under the limit. */
+  /** Returns how many bytes the server has written while its bandwidth was throttled. */
   public long limitedBytes() throws IOException {
     return counter(LIMITED_BYTES_POSITION);
   }

@@ -35,7 +35,7 @@ public final class TlsServers {
     return all;
   }
 
-  /** The TLS port of one of these servers. */
+  /** Returns the TLS port that {@link #of} assigned to a server. */
   public static int port(Contender server) {
     return Integer.parseInt(server.own().get(server.own().indexOf(PORT) + 1));
   }

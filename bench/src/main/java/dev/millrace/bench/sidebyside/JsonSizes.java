@@ -13,19 +13,26 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The executor's CPU time for each JSON command as the document grows, on a master and a replica.
+ * Measures the executor's CPU time for each JSON command at several document sizes, on a master and
+ * a replica.
  */
 final class JsonSizes {
 
   private static final int[] BYTES = {100_000, 1_000_000, 10_000_000};
 
-  /** An item, its price and its five readings. */
+  /** The approximate JSON size of one record: an item, a price and five readings. */
   private static final int RECORD_BYTES = 100;
 
-  /** A replica takes less than this during a read, which does not reach it. */
+  /**
+   * CPU times below this count as idle and are not reported. This hides the replica's figures for
+   * reads, which are not replicated.
+   */
   private static final double IDLE_MILLIS = 2;
 
-  /** DOCUMENT, PRICES and PATHS grow with the document. */
+  /**
+   * The command templates. DOCUMENT, PRICES and PATHS are replaced by text proportional to the
+   * document size.
+   */
   private static final List<String> COMMANDS =
       """
       SET k $ DOCUMENT
@@ -67,7 +74,10 @@ final class JsonSizes {
 
   private JsonSizes() {}
 
-  /** Prints the medians of so many rounds, which follow one for the JIT compiler. */
+  /**
+   * Runs all commands once to warm up the JIT compiler, then {@code rounds} more times, and prints
+   * the medians.
+   */
   static void measure(int rounds, PrintWriter progress) throws IOException, InterruptedException {
     List<String> noSnapshots = List.of("--auto-aof-rewrite-percentage", "0", "--save", "");
     long[][][] onMaster = new long[COMMANDS.size()][BYTES.length][rounds + 1];

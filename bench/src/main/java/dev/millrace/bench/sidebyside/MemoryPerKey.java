@@ -19,7 +19,7 @@ import java.util.List;
 record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double residentBytes) {
   private static final long SETTLE_MILLIS = 2000;
 
-  /** Fills a fresh server. */
+  /** Fills a fresh server with string keys and measures its memory per key. */
   static MemoryPerKey measure(Contender contender, List<String> prefix, long keys, int valueBytes)
       throws IOException, InterruptedException {
     return measure(contender, prefix, keys, keys, client -> client.fill(keys, valueBytes));

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Draws the ratios to the best peer as horizontal bars, throughput on the left and CPU time on the
- * right, with whiskers between the quartiles. Plain SVG 1.1, in colors that are legible on light
- * and dark pages.
+ * Draws each server's ratio to the best reference server as a horizontal bar, with whiskers for the
+ * quartiles. Throughput is on the left and CPU time on the right. Plain SVG 1.1, in colors that are
+ * legible on light and dark pages.
  */
 final class RatioChart {
   private static final int LABEL_WIDTH = 230;

@@ -73,7 +73,8 @@ final class RedisBenchmarkLoad implements Load {
     words.addAll(List.of("-n", Long.toString(requests)));
     Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
     process.getOutputStream().close();
-    // The output is a few lines, less than a pipe holds.
+    // Waiting before reading cannot deadlock, because the few lines of output fit in the pipe
+    // buffer.
     if (!process.waitFor(RUN_SECONDS_MAX, TimeUnit.SECONDS)) {
       process.destroyForcibly();
       throw new IOException("took more than " + RUN_SECONDS_MAX + " s: " + words);

@@ -41,7 +41,7 @@ final class Report {
     return comparisons.computeIfAbsent(title, _ -> new Comparison(title, lineup.peerTitles()));
   }
 
-  /** The rows that have at least one round. */
+  /** Returns the rows that have at least one measurement. */
   List<Comparison> comparisons() {
     return comparisons.values().stream().filter(each -> each.rounds() > 0).toList();
   }
@@ -160,7 +160,10 @@ final class Report {
         rows);
   }
 
-  /** Uses means, because a median would hide a thread that is active in only a few rounds. */
+  /**
+   * Lists the busiest threads by mean CPU time. A median would hide a thread that is active in only
+   * a few samples.
+   */
   private static String busiestThreads(Comparison row, String contender) {
     Map<String, Double> micros = new LinkedHashMap<>();
     for (Sample sample : row.samples(contender)) {

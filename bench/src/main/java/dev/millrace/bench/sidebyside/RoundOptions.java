@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Command-line options for the number and length of rounds. */
+/** Command-line options for the number and length of measurement rounds. */
 final class RoundOptions {
   private static final int ROUNDS = 28;
   private static final int LONG_RUN_FACTOR = 3;
@@ -84,7 +84,10 @@ final class RoundOptions {
     }
   }
 
-  /** The cumulative number of rounds due after the given server start (1-based). */
+  /**
+   * Rounds are spread over several server startups. Returns the total number of rounds to reach
+   * during the given startup (1-based).
+   */
   int roundsUntil(int start, Workload workload) {
     return requireNonNullElse(rounds, workload.needsLongRuns() ? ROUNDS / 2 : ROUNDS)
         * start
@@ -104,7 +107,7 @@ final class RoundOptions {
     return requests == null ? Long.MAX_VALUE : scaled(requests, workload.traffic().pipeline());
   }
 
-  /** Deeper pipelines are faster, so they get more requests. */
+  /** Scales a request count by the pipeline depth, because deeper pipelines finish sooner. */
   static long scaled(long requests, int pipeline) {
     return requests * Math.min(pipeline, PIPELINE_FACTOR_MAX);
   }

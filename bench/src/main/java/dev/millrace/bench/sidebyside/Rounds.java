@@ -32,7 +32,10 @@ final class Rounds implements AutoCloseable {
 
   private static final long WARMUP_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Each run has a lead-in, shorter by this factor, that warms the CPU caches. */
+  /**
+   * An unmeasured run warms the CPU caches before each measurement. It is shorter than the
+   * measurement by this factor.
+   */
   private static final int LEAD_IN_DIVISOR = 10;
 
   /** Lets the server go idle, because its CPU time is exact only while its threads sleep. */
@@ -47,7 +50,9 @@ final class Rounds implements AutoCloseable {
     this.options = options;
   }
 
-  /** Adds a server with its clients, which {@link #close} disconnects, and warms it up. */
+  /**
+   * Adds a server and its clients, and warms the server up. {@link #close} disconnects the clients.
+   */
   void enter(RunningServer server, Load load) throws IOException, InterruptedException {
     Entrant entrant = new Entrant(server, load);
     entrants.add(entrant);
@@ -97,7 +102,7 @@ final class Rounds implements AutoCloseable {
   private Sample measure(Entrant entrant, long nanosMax, long requestsMax)
       throws IOException, InterruptedException {
     switch (workload.traffic().form()) {
-      // These keys would grow from run to run.
+      // Delete the list or stream, which would otherwise grow from run to run.
       case LPUSH -> entrant.server.call("DEL mylist");
       case XADD -> entrant.server.call("DEL mystream");
       default -> {}

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Compares Millrace with its peers. All servers are up at once with the same keys, and each
+ * Compares Millrace with Redis and Valkey. All servers are up at once with the same keys, and each
  * workload is measured in many short {@link Rounds}.
  */
 @Command(
@@ -218,7 +218,8 @@ public final class SideBySide implements Callable<Integer> {
         }
       }
       if (workload.traffic().form() == Form.CACHE) {
-        // Refill: a longer warm-up sets more TTLs, which would lower that server's hit rate.
+        // Refill all servers to clear their TTLs. Otherwise a server with a longer warm-up would
+        // have more expiring keys and a lower hit rate.
         for (RunningServer server : servers) {
           generator.fill(server.plainPort(), keys, workload.traffic().valueBytes());
         }

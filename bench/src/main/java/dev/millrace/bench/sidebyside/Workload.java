@@ -20,7 +20,10 @@ record Workload(Traffic traffic, Generator generator) {
   static final int CLIENTS = 50;
   static final int VALUE_BYTES = 64;
 
-  /** Large SETs come last, because the disk is busy with them for a while afterwards. */
+  /**
+   * The default workloads. Large SETs come last, because they keep the disk busy for a while
+   * afterwards.
+   */
   static final String STANDARD =
       "set,get,set:c500,get:c500,set:c5000,get:c5000,set:c8,get:c8,set:c1,get:c1,"
           + "set:p16,get:p16,set:p64,get:p64,set:redis-benchmark,get:redis-benchmark,cache,"
@@ -83,7 +86,8 @@ record Workload(Traffic traffic, Generator generator) {
   }
 
   /**
-   * Whether a short run would have too few requests per client, or mostly measure connection setup.
+   * Whether this workload needs longer runs. A short run would have too few requests per client, or
+   * mostly measure connection setup.
    */
   boolean needsLongRuns() {
     return traffic.clients() >= MANY_CLIENTS
@@ -91,7 +95,10 @@ record Workload(Traffic traffic, Generator generator) {
         || generator == Generator.REDIS_BENCHMARK;
   }
 
-  /** Whether the workload leaves the values that the built-in generator's GET expects. */
+  /**
+   * Whether the stored values are unchanged after this workload. The built-in generator checks them
+   * on GET.
+   */
   boolean preservesDataset() {
     return traffic.form() == Form.GET || (traffic.form() == Form.SET && generator == Generator.OWN);
   }

@@ -68,7 +68,10 @@ final class WorkloadOptions {
   @Option(names = "--zipf", description = "Use a skewed key distribution (hot keys).")
   private boolean zipf;
 
-  /** Throws {@link IllegalArgumentException} if the options are invalid. */
+  /**
+   * Returns the selected workloads. Throws {@link IllegalArgumentException} if the options are
+   * invalid.
+   */
   List<Workload> workloads() {
     if (keys != null && (keys < 1 || keys > KEYS_MAX)) {
       throw new IllegalArgumentException("--keys must be between 1 and " + KEYS_MAX);

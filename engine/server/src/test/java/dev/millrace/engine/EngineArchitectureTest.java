@@ -32,7 +32,10 @@ import java.util.stream.Stream;
 class EngineArchitectureTest {
   private static final String E = "dev.millrace.engine.";
 
-  /** In the order of ARCHITECTURE.md. Packages not listed here must not depend on any of these. */
+  /**
+   * The subsystem packages, lowest layer first, as in ARCHITECTURE.md. Unlisted packages must not
+   * depend on them.
+   */
   private static final List<String> SUBSYSTEMS =
       List.of(
           "core",
@@ -236,7 +239,7 @@ class EngineArchitectureTest {
                       "java.nio.channels..",
                       "java.net..",
                       "java.util.concurrent.locks..")
-                  // Path alone does no I/O.
+                  // The Path class is allowed, because it does no I/O.
                   .and(not(equivalentTo(Path.class))))
           .because("the executor never waits: no file, no socket, no lock");
 
@@ -251,7 +254,7 @@ class EngineArchitectureTest {
               E + "following..",
               E + "startup..",
               E + "statefile..")
-          // These use a path as a label, or read /proc.
+          // These classes are exempt: they use a path only as a label, or read /proc.
           .and()
           .haveNameNotMatching(".*\\.(Bases|LogMaker|LogDirectories|AgeFile)")
           .should()

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 
-/** Checks that tests that start servers have the tag by which {@code mvn test} excludes them. */
+/**
+ * Checks that every test that starts a server is tagged "server". {@code mvn test} skips tests with
+ * that tag.
+ */
 @AnalyzeClasses(
     packages = "dev.millrace.engine",
     importOptions = ImportOption.OnlyIncludeTests.class)

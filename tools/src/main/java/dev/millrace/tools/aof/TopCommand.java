@@ -20,7 +20,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code millrace aof top}: what was written most in a period. */
+/**
+ * {@code millrace aof top}: reports the commands, key prefixes and keys with the most writes in a
+ * period.
+ */
 @Command(
     name = "top",
     description = {
@@ -52,7 +55,7 @@ final class TopCommand implements Callable<Integer> {
       List<StreamRange> ranges = period.rangesIn(location.timelines(), notes::add);
       WriteCounts counts = new WriteCounts();
       counts.add(ranges, report::progress);
-      // Verifying the segments can add notes.
+      // Collect the notes again, because verifying the segments can add new ones.
       for (StreamRange range : ranges) {
         for (String note : range.branch().notes()) {
           String line = range.branch().address() + ": " + note;

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code millrace aof verify}: checks every byte of an AOF against the ledger's checksums.
- * Read-only. Exits with 1 on corruption. A torn tail does not count, because the next start
- * truncates it.
+ * Read-only. Exits with 1 on corruption. An incomplete last write is not corruption, because the
+ * server truncates it at startup.
  */
 @Command(
     name = "verify",
@@ -89,7 +89,7 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     try {
-      // Also read the time marks, because some objects hold no stream bytes.
+      // Also read the timestamps, to verify the bucket objects that hold no stream bytes.
       branch.times().from(0).forEachRemaining(_ -> {});
     } catch (IOException | UncheckedIOException e) {
       problems.add(FileTrouble.of(e));

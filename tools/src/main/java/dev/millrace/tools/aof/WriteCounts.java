@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes of some {@link StreamRange}s by time, command, prefix and key.
+ * Counts the writes in {@link StreamRange}s, grouped by time, command, key prefix and key.
  *
  * <p>Owned by: one thread.
  */
@@ -46,7 +46,7 @@ final class WriteCounts {
     }
   }
 
-  /** Follows the time and the database through one range. */
+  /** Counts the writes of one range, tracking the current time and the selected database. */
   private final class Pass implements StreamWrites.Visitor {
     private final StreamRange range;
     private final CommandTable table;

@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * Writes over time. Each row of the chart shows its busiest interval, because a mean hides a short
- * peak. An interval is one second, and longer if there would be too many (L7).
+ * A chart of the write rate over time. Each row covers several intervals and shows the busiest one,
+ * because a mean hides a short peak. Intervals start at one second and are widened to keep their
+ * number bounded (law L7).
  *
  * <p>Owned by: one thread.
  */
@@ -31,7 +32,7 @@ final class WriteRate {
   private NavigableMap<Long, Sum> intervals = new TreeMap<>();
   private long intervalSeconds = 1;
 
-  /** The writes of a period. */
+  /** The number of writes and bytes in a period. */
   static final class Sum {
     long writes;
     long bytes;
@@ -61,7 +62,7 @@ final class WriteRate {
     return STEPS.stream().filter(step -> step > seconds).findFirst().orElse(2 * seconds);
   }
 
-  /** The intervals with writes. */
+  /** Returns the JSON report, which lists only the intervals that had writes. */
   Object json() {
     return object(
         "interval_seconds",

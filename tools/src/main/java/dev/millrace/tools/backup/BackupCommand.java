@@ -171,7 +171,7 @@ public final class BackupCommand implements Callable<Integer> {
         stop.countDown();
       }
     }
-    // A shard can also fail to store the last bytes that it received.
+    // Report the shards that failed to store their last received bytes while stopping.
     for (Future<?> shard : running.values()) {
       if (shard.state() == Future.State.FAILED) {
         say("the backup lacks the last writes: " + Trouble.describe(shard.exceptionNow()));
@@ -185,7 +185,7 @@ public final class BackupCommand implements Callable<Integer> {
     T run() throws IOException;
   }
 
-  /** Repeats a lookup while there is no master, as during the first election. */
+  /** Retries a lookup until a master exists, for example until the first election has finished. */
   private <T> T awaitMaster(Lookup<T> lookup) throws IOException {
     Trouble trouble = new Trouble(this::say);
     while (true) {
@@ -233,7 +233,7 @@ public final class BackupCommand implements Callable<Integer> {
       destination.requireOwned();
       boolean allDone = running.values().stream().allMatch(Future::isDone);
       for (Future<?> shard : running.values()) {
-        // With --once the other shards are completed first.
+        // With --once, let the other shards finish before reporting the failure.
         if (shard.state() == Future.State.FAILED && (allDone || !once)) {
           throw new IOException(Trouble.describe(shard.exceptionNow()), shard.exceptionNow());
         }

@@ -19,7 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays a branch into a backup target, resuming at the target's current end.
+ * Copies one backup history (a {@link Branch}) into a {@link BackupTarget}, skipping the data that
+ * the target already has.
  *
  * <p>Owned by: one thread.
  */
@@ -36,7 +37,10 @@ final class BackupCopy {
     advance();
   }
 
-  /** Copies the missing data to an acquired target; throws if it holds a different backup. */
+  /**
+   * Copies the data that the target lacks. The caller must have acquired the target. Throws if the
+   * target holds a different backup.
+   */
   static void copy(Timeline timeline, BackupTarget target, Consumer<String> report)
       throws IOException {
     target.flush();
@@ -96,7 +100,8 @@ final class BackupCopy {
         source.verify(segment, segment.end());
       }
     }
-    // A segment begins at each base, and each replication ID has a writer of its own.
+    // Split the copy at each base snapshot, where a new segment must begin, and at each change of
+    // replication ID, which needs a new writer.
     NavigableSet<Long> cuts = new TreeSet<>(source.ids().keySet());
     source.bases().forEach(base -> cuts.add(base.offset()));
     cuts.add(copied.end());

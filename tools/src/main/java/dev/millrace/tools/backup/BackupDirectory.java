@@ -40,7 +40,10 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     this.partial = new PartialBaseFile(data);
   }
 
-  /** The branch being written, named so that a server started in the backup loads it. */
+  /**
+   * Returns the AOF directory being written. It has the default name, so a server started in the
+   * backup directory loads it.
+   */
   private Path current() {
     return data.resolve(CURRENT);
   }
@@ -128,7 +131,8 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   }
 
   /**
-   * Returns the temporary path for creating or deleting a branch, after removing crash leftovers.
+   * Returns the temporary path used while a {@link Branch} is created or deleted. First removes
+   * anything that a crash left there.
    */
   private Path clearedDraft() throws IOException {
     Path draft = data.resolve(DirectoryLocation.UNFINISHED + CURRENT);
@@ -151,7 +155,10 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
         partial);
   }
 
-  /** After a crash between the two renames, the next run continues from the branch that ended. */
+  /**
+   * Renames the current AOF directory away and moves the new one into its place. After a crash
+   * between the two renames, the next run continues from the old directory.
+   */
   private void install() throws IOException {
     if (Files.exists(current())) {
       String name =
@@ -195,7 +202,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   @Override
   public void dropOldestBase() throws IOException {
     DirectoryBranch oldest = branches().getFirst();
-    // The base goes first, so that a crash leaves no base without its segments.
+    // Delete the base snapshot first, so that a crash cannot leave it without its segments.
     deleteIndexed(oldest.fileOf(oldest.bases().getFirst()));
     for (Branch.Segment segment : oldest.segments()) {
       if (segment.start() < oldest.bases().get(1).offset()) {

@@ -28,7 +28,10 @@ final class BackupMetrics implements AutoCloseable {
   private final long startMillis = System.currentTimeMillis();
   private @Nullable HttpServer server;
 
-  /** Reads a concurrent map of the shards that this process writes, by name. */
+  /**
+   * Creates the metrics. {@code backups} is a concurrent map of the running shard backups, keyed by
+   * shard name.
+   */
   BackupMetrics(
       String destination,
       String deployment,
@@ -69,8 +72,8 @@ final class BackupMetrics implements AutoCloseable {
   }
 
   /**
-   * Renders the metrics. A shard with nothing stored counts its lag from startup, so that a missing
-   * first base raises an alert.
+   * Renders the metrics. If a shard has stored nothing yet, its lag is measured from startup, so
+   * that a missing first snapshot raises an alert.
    */
   private String text(long nowMillis) throws IOException {
     Map<String, Long> lags = new TreeMap<>();

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage for the backup of one server or shard: a {@link BackupDirectory} or a bucket. The
- * policy is in {@link ShardBackup} and {@link Pruning}.
+ * The storage for the backup of one server or shard: a {@link BackupDirectory} or a bucket. {@link
+ * ShardBackup} decides what to store, and {@link Pruning} decides what to delete.
  *
  * <p>Owned by: one thread.
  */
@@ -21,44 +21,58 @@ interface BackupTarget extends AutoCloseable {
   /** Acquires exclusive write access. Must be called first. */
   void acquire() throws IOException;
 
-  /** Waits until all that was committed is stored, so that {@link #branches} shows it. */
+  /** Waits until all committed data is stored and visible through {@link #branches}. */
   default void flush() throws IOException {}
 
-  /** Throws if retrying cannot help, as when another writer has taken over. */
+  /**
+   * Throws if this target has failed permanently, for example because another writer has taken
+   * over.
+   */
   default void requireUsable() throws IOException {}
 
-  /** The local directory that it writes to. */
+  /** Returns the local directory that this target writes to. */
   Path localDirectory();
 
-  /** The stored branches, oldest first. Any thread. */
+  /** Returns the stored backup histories, oldest first. May be called from any thread. */
   List<? extends Branch> branches() throws IOException;
 
-  /** Whether a writer can append to the newest branch as it is. */
+  /**
+   * Whether a writer can append directly to the given backup history, which must be the newest one.
+   */
   boolean isContinuable(Branch branch);
 
   /**
-   * The partial base kept from a broken transfer, or null. Do not call while a base is being
-   * stored.
+   * Returns the partial base snapshot kept from an interrupted transfer, or null. Do not call while
+   * a snapshot is being stored.
    */
   @Nullable BasePart heldPart();
 
-  /** Discards the partial base. */
+  /** Discards the partially received base snapshot. */
   void dropHeldPart();
 
-  /** Begins a branch with a dataset. See {@link Branch#ownFrom}. */
+  /**
+   * Starts a new backup history with the dataset as its first base snapshot. For {@code ownFrom},
+   * see {@link Branch#ownFrom}.
+   */
   void begin(ReplicationId id, long offset, long ownFrom, NewBase.Dataset dataset)
       throws IOException;
 
-  /** Starts a new branch from the newest one's data up to the divergence point. */
+  /**
+   * Starts a new backup history that contains the current history's data up to the divergence
+   * point.
+   */
   void fork(RestorePoint divergence, ReplicationId id) throws IOException;
 
-  /** Opens the newest branch for appending a stream with this replication ID. */
+  /** Opens a writer that appends to the newest backup history under this replication ID. */
   BranchWriter append(ReplicationId id) throws IOException;
 
-  /** Applies {@link Pruning}, now or after the uploads that are waiting. */
+  /** Deletes old data as {@link Pruning} decides, either now or after the pending uploads. */
   void prune(RetentionOptions limits) throws IOException;
 
-  /** The time up to which the stored backup is complete; 0 if that is not known. Any thread. */
+  /**
+   * Returns the time up to which the stored backup is complete, or 0 if unknown. May be called from
+   * any thread.
+   */
   default long completeUntilMillis() throws IOException {
     for (Branch branch : branches().reversed()) {
       TimeMark last = branch.times().lastUpTo(branch.end());
@@ -74,11 +88,12 @@ interface BackupTarget extends AutoCloseable {
   void close() throws IOException;
 
   /**
-   * The last known time mark for a stream that starts at this offset; only later marks are fetched.
-   * A new branch ignores idle time before the previous branch's end, because the master may have
-   * restarted from an older copy of its data.
+   * Returns the last known timestamp for a stream that starts at this offset. Only later timestamps
+   * are fetched from the master. A new backup history starts at the time when the previous history
+   * ended. Earlier idle time is ignored, because the master may have restarted from an older copy
+   * of its data.
    *
-   * @param continued whether the stream continues the newest branch
+   * @param continued whether the stream continues the newest backup history
    */
   default TimeMark lastKnown(long offset, boolean continued) throws IOException {
     List<? extends Branch> branches = branches();

@@ -11,7 +11,8 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes new bases while the stream continues, on a second connection and thread.
+ * Downloads new base snapshots on a second connection and thread, while the backup keeps following
+ * the replication stream.
  *
  * <p>Owned by: the thread that follows the stream.
  */
@@ -53,13 +54,13 @@ final class BaseRenewal implements AutoCloseable {
   }
 
   /**
-   * Requests a base if one is due. The stream is not read until the server names the base's offset,
-   * because a segment must begin there.
+   * Requests a base snapshot if one is due. Reading of the replication stream pauses until the
+   * server reports the snapshot's offset, because a segment must begin at that offset.
    */
   void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse)
       throws IOException {
     long now = System.currentTimeMillis();
-    // On a slow link, back-to-back bases would keep the stream from catching up.
+    // On a slow link, back-to-back snapshots would keep the backup from catching up.
     boolean isBehind = writer.received() - writer.committed() > BranchWriter.SEGMENT_BYTES;
     if (download != null || now < notBeforeMillis || isBehind) {
       return;
@@ -102,7 +103,10 @@ final class BaseRenewal implements AutoCloseable {
     }
   }
 
-  /** Returns the target's partial base if this branch can still use it; otherwise discards it. */
+  /**
+   * Returns the partially received base snapshot if it is still usable; otherwise discards it and
+   * returns null.
+   */
   private @Nullable BasePart usablePart() throws IOException {
     BasePart held = target.heldPart();
     if (held != null && !prepareBaseAt(held.base().offset())) {
@@ -113,14 +117,17 @@ final class BaseRenewal implements AutoCloseable {
   }
 
   /**
-   * Ensures a segment boundary at the offset; false if that is impossible or the base would not be
-   * the newest.
+   * Ensures that a segment begins at the offset. Returns false if that is impossible, or if the
+   * offset is not after the current base snapshot.
    */
   private boolean prepareBaseAt(long offset) throws IOException {
     return offset > baseOffset && (writer.hasCutAt(offset) || writer.cutAt(offset));
   }
 
-  /** Adopts the base once it is complete and the stream has reached it; returns whether it did. */
+  /**
+   * Adds the new base snapshot to the backup once the download is complete and the stream is stored
+   * up to the snapshot's offset. Returns whether the snapshot was added.
+   */
   boolean adoptIfReady() throws IOException {
     Download ready = download;
     if (ready == null || !ready.file.isDone() || writer.committed() < ready.offset) {
@@ -128,8 +135,8 @@ final class BaseRenewal implements AutoCloseable {
     }
     try {
       if (ready.file.state() == Future.State.FAILED) {
-        // Retry soon, because resuming needs no new snapshot, unless the master just refused to
-        // resume.
+        // Resuming a download costs the master no new snapshot, so retry soon. Keep the long delay
+        // if the master has just refused to resume.
         BasePart held = target.heldPart();
         if (held != null && (offered == null || offered.base().equals(held.base()))) {
           notBeforeMillis = System.currentTimeMillis() + RESUME_MILLIS;

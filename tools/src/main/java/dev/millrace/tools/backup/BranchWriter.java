@@ -9,8 +9,8 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * Appends a replication stream to a branch of a backup, byte for byte (L1), and decides where its
- * segments end: always between units. A subclass stores the bytes.
+ * Appends a replication stream to a backup, byte for byte (law L1), and splits it into segments. A
+ * segment never ends inside a command or transaction. A subclass stores the bytes.
  *
  * <p>Owned by: one thread.
  */
@@ -26,7 +26,9 @@ abstract class BranchWriter implements AutoCloseable {
   private long unitEnd;
   private long cutAt = -1;
 
-  /** Continues at {@code end} the segment that begins at {@code start}. */
+  /**
+   * Creates a writer whose open segment already covers the offsets {@code start} to {@code end}.
+   */
   BranchWriter(long start, long end, InstantSource clock) {
     this.clock = clock;
     segmentStart = start;
@@ -41,19 +43,25 @@ abstract class BranchWriter implements AutoCloseable {
   /** Finishes the open segment at {@link #received}, and opens the next one. */
   abstract void nextSegment() throws IOException;
 
-  /** Makes all complete units and these times durable, at once or with the next upload. */
+  /**
+   * Persists all complete commands and transactions, and the given timestamps, either now or with
+   * the next upload.
+   */
   abstract void commit(List<TimeMark> marks) throws IOException;
 
   /** The offset up to which the stream is durable. */
   abstract long committed();
 
-  /** Whether a segment begins at this offset already, by this writer or an earlier one. */
+  /** Whether a segment already begins at this offset. Segments of earlier writers count too. */
   abstract boolean hasCutAt(long offset);
 
-  /** Starts a base at an offset that was passed to {@link #cutAt}. */
+  /** Starts storing a base snapshot. The offset must have been passed to {@link #cutAt} before. */
   abstract NewBase newBase(long offset);
 
-  /** Drops an incomplete unit, and may drop those that were not committed. */
+  /**
+   * Closes the writer and discards any incomplete command or transaction. Uncommitted data may be
+   * discarded too.
+   */
   @Override
   public abstract void close() throws IOException;
 
@@ -85,7 +93,8 @@ abstract class BranchWriter implements AutoCloseable {
   }
 
   /**
-   * Finishes a segment that has been open for long, which bounds its index and its tail objects.
+   * Starts a new segment if the open one is older than {@link #SEGMENT_AGE}. This limits the size
+   * of a segment's index and the number of its incremental uploads.
    */
   void rollIfOld() throws IOException {
     if (written == unitEnd && hasPassed(SEGMENT_AGE, segmentStartMillis)) {
@@ -93,12 +102,18 @@ abstract class BranchWriter implements AutoCloseable {
     }
   }
 
-  /** Whether the period has elapsed. A clock set back by that much counts too, to avoid a stall. */
+  /**
+   * Whether the period has elapsed. Also true if the clock was set back by at least the period, so
+   * that the backup does not stall.
+   */
   final boolean hasPassed(Duration period, long sinceMillis) {
     return Math.abs(clock.millis() - sinceMillis) >= period.toMillis();
   }
 
-  /** Makes a segment begin at this offset, for a base; false if the stream has passed it. */
+  /**
+   * Requests a segment boundary at the offset of a base snapshot. Returns false if the stream is
+   * already past that offset.
+   */
   boolean cutAt(long offset) throws IOException {
     cutAt = offset;
     if (offset == unitEnd && written == unitEnd) {
@@ -118,7 +133,7 @@ abstract class BranchWriter implements AutoCloseable {
     return segmentStart;
   }
 
-  /** Where the last complete unit ends. */
+  /** Returns the end offset of the last complete command or transaction. */
   final long received() {
     return unitEnd;
   }

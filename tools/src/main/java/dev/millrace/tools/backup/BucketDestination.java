@@ -22,7 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A prefix in a bucket, whose {@link Lease} this process holds and renews on a thread of its own.
+ * A backup destination under a key prefix in a bucket. This process holds the prefix's {@link
+ * Lease} and renews it on a background thread.
  *
  * <p>Owned by: the thread that supervises the shards.
  */
@@ -42,7 +43,10 @@ final class BucketDestination implements Destination {
   private @Nullable StoredShards shards;
   private volatile String replaced = "";
 
-  /** Closes the bucket's store when it is closed. */
+  /**
+   * Creates the destination, which takes ownership of the bucket's store and closes it in {@link
+   * #close}.
+   */
   BucketDestination(Bucket bucket, BucketSettings settings, Consumer<String> report) {
     this.bucket = bucket;
     this.settings = settings;

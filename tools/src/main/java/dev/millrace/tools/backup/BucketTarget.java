@@ -31,9 +31,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The backup of one server or shard in a bucket. Every change goes through the {@link UploadQueue},
- * which an uploader thread drains, so a slow store does not delay reading the stream and its times.
+ * which an uploader thread drains. A slow object store therefore does not delay reading the
+ * replication stream and its timestamps.
  *
- * <p>Owned by: one thread; the catalog by the thread that runs the queue.
+ * <p>Owned by: one thread. The catalog is owned by the thread that drains the queue.
  */
 final class BucketTarget implements BackupTarget {
   private static final long OWNER_CHECK_MILLIS = 60_000;
@@ -55,7 +56,10 @@ final class BucketTarget implements BackupTarget {
   private long ownerCheckedMillis;
   private int bases;
 
-  /** The uploader is given one task, which calls {@link #work} until this is closed. */
+  /**
+   * Creates the target. {@code uploader} will run a single task, which calls {@link #work} until
+   * the target is closed.
+   */
   BucketTarget(Bucket bucket, BucketSettings settings, Executor uploader, Consumer<String> report) {
     this.settings = settings;
     this.clock = settings.clock();
@@ -70,7 +74,7 @@ final class BucketTarget implements BackupTarget {
 
   @Override
   public void acquire() throws IOException {
-    // Fails now, and not after the master has made a snapshot.
+    // Test the work directory now, so that an error shows before the master takes a snapshot.
     spool.release(spool.create());
     queue.add(
         () -> {
@@ -105,14 +109,17 @@ final class BucketTarget implements BackupTarget {
     }
   }
 
-  /** Runs the next upload or maintenance step; returns false if there was none. Any thread. */
+  /**
+   * Runs the next upload or maintenance step; returns false if there was none. May be called from
+   * any thread.
+   */
   boolean work() throws IOException {
     return queue.step(() -> checkOwner() || sweeper.step());
   }
 
   /**
-   * Checks ownership periodically, because tail uploads are unconditional and cannot detect a
-   * takeover.
+   * Checks periodically that no other writer has taken over. Incremental uploads cannot detect a
+   * takeover, because they are unconditional PUTs.
    */
   private boolean checkOwner() throws IOException {
     if (Math.abs(clock.millis() - ownerCheckedMillis) < OWNER_CHECK_MILLIS) {
@@ -191,15 +198,16 @@ final class BucketTarget implements BackupTarget {
   }
 
   /**
-   * Creates a base upload. {@code adoption} gets the stored base and returns whether it was
-   * accepted.
+   * Creates the upload of a base snapshot. {@code adoption} is called to add the uploaded file to
+   * the backup, and returns whether it did.
    */
   private NewBase newBase(long offset, Predicate<StoredFile> adoption) {
     TimeMark taken = new TimeMark(offset, clock.millis(), TimeMark.Origin.RECEIPT);
     int number = ++bases;
     Supplier<BaseUpload> fresh = () -> new BaseUpload(catalog.contents(), number, taken, report);
     return new NewBase() {
-      // The upload to discard on close. Null while it is resumable, and after adoption.
+      // The upload to discard on close. Null if the upload is kept for resuming or has been added
+      // to the backup.
       private @Nullable BaseUpload own;
 
       @Override

@@ -11,13 +11,14 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Appends to a branch in a bucket. The open segment grows in a local file. Its newest units are
- * uploaded as tail objects, which the finished segment later replaces.
+ * Appends the replication stream to a backup in a bucket. The open segment grows in a local file.
+ * New commands are uploaded periodically as small "tail" objects. The finished segment later
+ * replaces those objects.
  *
  * <p>Owned by: one thread.
  */
 final class BucketWriter extends BranchWriter {
-  /** Starts the upload of a base. */
+  /** Starts the upload of a base snapshot. */
   @FunctionalInterface
   interface Bases {
     NewBase start(long offset, Predicate<StoredFile> adoption);
@@ -61,14 +62,20 @@ final class BucketWriter extends BranchWriter {
     return segment;
   }
 
-  /** Blocks while the spool is full, and throws if an upload fails meanwhile. */
+  /**
+   * Appends the bytes, then blocks while too much data awaits upload. Throws if an upload fails
+   * during that wait.
+   */
   @Override
   void append(byte[] bytes, int length) throws IOException {
     super.append(bytes, length);
     queue.shrinkTo(settings.spoolBytesMax());
   }
 
-  /** Adds no tail while writes are waiting: the next one covers more instead. */
+  /**
+   * Queues an upload of the new data if one is due. While other uploads are pending, the data is
+   * left for a later, larger upload.
+   */
   @Override
   void commit(List<TimeMark> newMarks) {
     marks.addAll(newMarks);
@@ -147,7 +154,7 @@ final class BucketWriter extends BranchWriter {
         });
   }
 
-  /** Finishes the segment, so that the next writer finds no tails. */
+  /** Finishes the open segment, so that the next writer finds only whole segments. */
   @Override
   public void close() throws IOException {
     finishSegment();

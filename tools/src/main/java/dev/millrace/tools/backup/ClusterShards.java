@@ -24,7 +24,9 @@ import java.util.stream.Collectors;
  * <p>Owned by: the thread that supervises the shards.
  */
 final class ClusterShards {
-  /** In a longer pause between two updates, a node could fail and return unnoticed. */
+  /**
+   * If two updates are further apart than this, a node could have failed and returned unnoticed.
+   */
   private static final long WATCHED_MILLIS_MAX = 10_000;
 
   /** A line of CLUSTER NODES. */
@@ -56,7 +58,10 @@ final class ClusterShards {
         .toList();
   }
 
-  /** Whether the backup has shards, and none of them has one of these nodes. */
+  /**
+   * Whether the nodes belong to a different cluster: the backup has shards, but no current shard
+   * contains any of the nodes.
+   */
   boolean isAnotherCluster(List<Node> nodes) throws IOException {
     List<Shard> shards = destination.shards();
     return !shards.isEmpty()
@@ -76,7 +81,8 @@ final class ClusterShards {
     Map<String, Node> masters = new TreeMap<>();
     for (Node master : nodes.stream().filter(Node::hasSlots).toList()) {
       Set<String> members = idsOf(master.withReplicasAmong(nodes));
-      // The nodes of a drained shard become replicas of another, and are then listed under both.
+      // A node can be listed under two shards, because the nodes of a shard that loses all its
+      // slots become replicas in another shard.
       Shard known =
           before.stream()
               .filter(shard -> shard.nodes().contains(master.id))
@@ -116,13 +122,19 @@ final class ClusterShards {
     return masters;
   }
 
-  /** Whether a shard had slots a moment ago, and all its nodes are still up. */
+  /**
+   * Whether a shard that just lost its slots migrated them rather than failed: the last update is
+   * recent, and all the shard's nodes are still up.
+   */
   private boolean hasHandedOver(Shard shard, List<Node> nodes, long nowMillis) {
     return nowMillis - updatedMillis <= WATCHED_MILLIS_MAX
         && idsOf(nodes.stream().filter(Node::isUp).toList()).containsAll(shard.nodes());
   }
 
-  /** When this process or an earlier one last saw that these were all shards; 0 for never. */
+  /**
+   * Returns the last time at which this run or an earlier run knew the shard list to be complete,
+   * or 0 if never.
+   */
   private long lastSeenMillis(List<Shard> shards) throws IOException {
     if (updatedMillis != 0) {
       return updatedMillis;

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code millrace backup copy}: moves a backup from a directory to a bucket. */
+/** {@code millrace backup copy}: copies a backup from a directory to a bucket. */
 @Command(
     name = "copy",
     description =

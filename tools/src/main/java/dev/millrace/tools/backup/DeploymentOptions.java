@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
-/** The options of {@code backup} that say whose dataset it stores. */
+/** The options of {@code backup} that identify the deployment being backed up. */
 final class DeploymentOptions {
   @Option(
       names = "--deployment",
@@ -29,7 +29,9 @@ final class DeploymentOptions {
     return replaced.strip();
   }
 
-  /** This deployment, which is reached at these addresses, and at Sentinels under this name. */
+  /**
+   * Builds this deployment's identity from its name, its addresses and its Sentinel master name.
+   */
   BackupOwner at(List<Address> given, String masterName) throws IOException {
     if ((name + masterName).chars().anyMatch(Character::isISOControl)) {
       throw new IOException("--deployment and --master-name take no control characters");
@@ -42,7 +44,10 @@ final class DeploymentOptions {
         List.of());
   }
 
-  /** A loopback address means another server on every machine. */
+  /**
+   * Normalizes an address. Appends the host name to a loopback address, which would otherwise be
+   * the same on every machine.
+   */
   private static String qualified(Address address) {
     String text =
         address
@@ -52,7 +57,10 @@ final class DeploymentOptions {
     return text.startsWith("127.") ? text + "@" + hostName() : text;
   }
 
-  /** Java's own method asks the DNS, which can fail or take long. */
+  /**
+   * Returns the host name, from /proc if possible. {@link InetAddress#getLocalHost} uses DNS, which
+   * can fail or be slow.
+   */
   private static String hostName() {
     try {
       Path linux = Path.of("/proc/sys/kernel/hostname");

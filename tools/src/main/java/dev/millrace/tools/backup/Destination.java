@@ -14,34 +14,46 @@ import java.util.function.Consumer;
  * <p>Owned by: the thread that supervises the shards.
  */
 interface Destination extends Closeable {
-  /** What to do if another process is writing to a bucket. In a directory, that always fails. */
+  /**
+   * What to do if another process is writing to the bucket. A directory destination always behaves
+   * as {@code FAIL}.
+   */
   enum Contention {
     FAIL,
     STAND_BY,
     TAKE_OVER
   }
 
-  /** Decides on the {@link Contention}, or throws if this process must not write at all. */
+  /**
+   * Decides how to treat another active writer (see {@link Contention}). Throws if this process
+   * must not write at all.
+   */
   @FunctionalInterface
   interface Admission {
     Contention decide() throws IOException;
   }
 
-  /** Becomes the only writer. A standby repeats the admission from time to time. */
+  /**
+   * Acquires exclusive write access. While waiting as a standby, calls {@code admission} again
+   * periodically.
+   */
   void acquire(Admission admission) throws IOException, InterruptedException;
 
-  /** A view of what is stored now, which the caller does not close. */
+  /** Returns a view of the stored backup. The caller must not close the view. */
   Location stored();
 
-  /** Replaces a small file or object of a shard, or at the root if {@code shard} is empty. */
+  /**
+   * Writes or replaces a small file in a shard's directory. An empty {@code shard} means the
+   * backup's root directory.
+   */
   void save(String shard, String name, String text) throws IOException;
 
-  /** The shards; none unless it is the backup of a cluster. */
+  /** Returns the shards of a cluster backup, or an empty list for any other backup. */
   List<ShardList.Shard> shards() throws IOException;
 
   void saveShards(List<ShardList.Shard> shards) throws IOException;
 
-  /** The target of a shard, whose name is empty outside a cluster. */
+  /** Returns the storage for one shard's backup. Outside a cluster, the shard name is empty. */
   BackupTarget target(String shard, Consumer<String> report);
 
   /** Throws if another process has taken over. */

@@ -48,7 +48,7 @@ final class DestinationOptions {
     return location.store();
   }
 
-  /** Opens a path or URL without acquiring it. */
+  /** Opens the destination at a path or URL, without acquiring write access. */
   Destination open(String text, Consumer<String> report) throws IOException {
     Optional<BucketAddress> address = BucketAddress.parse(text);
     if (address.isEmpty()) {

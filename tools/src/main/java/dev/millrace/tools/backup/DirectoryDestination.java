@@ -36,7 +36,8 @@ final class DirectoryDestination implements Destination {
   public void acquire(Admission admission) throws IOException {
     Files.createDirectories(path);
     var _ = admission.decide();
-    // A server, or a backup of release 0.2.0, takes only the lock of the AOF directory.
+    // Check the AOF directory's lock too, because servers and version 0.2.0 of the backup tool take
+    // only that lock.
     BackupDirectory.lock(path.resolve(Branch.DIRECTORY)).close();
     lock = BackupDirectory.lock(path.resolve(BackupOwner.FILE));
   }

@@ -27,8 +27,9 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * Appends to a branch in a directory. Only the last segment and its index grow; the manifest is
- * replaced, and restore does not need it.
+ * Appends the replication stream to a backup in a directory. Only the last segment and its index
+ * file are appended to. The manifest is rewritten whole, and a restore does not need it. The write
+ * order is:
  *
  * <pre>
  * 1. write the bytes, fsync       crash: bytes without a checksum, which the next run truncates
@@ -51,9 +52,9 @@ final class DirectoryWriter extends BranchWriter {
   private long committed;
 
   /**
-   * Continues the segment that begins at {@code start}, or creates it.
+   * Opens or creates the segment that begins at {@code start}.
    *
-   * @param end where its checksums end
+   * @param end the end offset of the segment's checksummed data
    */
   DirectoryWriter(
       Path directory,
@@ -114,7 +115,7 @@ final class DirectoryWriter extends BranchWriter {
     return segment;
   }
 
-  /** Appends a verified segment of another branch, as a segment of this one. */
+  /** Copies a verified segment from another backup history, and appends it as a new segment. */
   void copy(Branch branch, Branch.Segment source) throws IOException {
     roll();
     branch.copy(source.start(), source.end(), segment);
@@ -187,7 +188,7 @@ final class DirectoryWriter extends BranchWriter {
     };
   }
 
-  /** Returns the checksum. */
+  /** Writes the dataset to the file, fsyncs the file, and returns its CRC32C. */
   private static int writeWhole(NewBase.Dataset dataset, Path target) throws IOException {
     CRC32C crc = new CRC32C();
     try (FileOutputStream file = new FileOutputStream(target.toFile())) {

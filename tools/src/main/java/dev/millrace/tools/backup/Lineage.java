@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * @param history the master's replication history; null for a cluster
  */
 record Lineage(Set<String> ids, @Nullable ServerHistory history) {
-  /** A failover loses less than this; a server that diverged earlier is a copy. */
+  /**
+   * The longest period of writes that a failover is assumed to lose. A server that diverged from
+   * the backup earlier than that is treated as a separate copy.
+   */
   private static final long LOST_MILLIS_MAX = 60_000;
 
   static Lineage of(RespConnection server) throws IOException {
@@ -36,7 +39,10 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
     return new Lineage(Set.of(), new ServerHistory(validUpTo));
   }
 
-  /** The IDs of the dataset with which a backup ends. */
+  /**
+   * Returns the IDs of the backup's latest dataset: the last replication ID, or the node IDs of a
+   * cluster.
+   */
   static List<String> idsOf(Location backup) throws IOException {
     return backup.shards().isEmpty()
         ? backup.timeline().newest().ids().descendingMap().values().stream()
@@ -49,7 +55,10 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
             .toList();
   }
 
-  /** Whether the servers continue the backed-up dataset with these IDs from its end. */
+  /**
+   * Whether the servers' data continues where the backup of a dataset ends. The dataset is given by
+   * its replication IDs or node IDs.
+   */
   boolean continues(Location backup, List<String> dataset) throws IOException {
     if (history == null || !backup.shards().isEmpty()) {
       return !Collections.disjoint(ids, dataset);

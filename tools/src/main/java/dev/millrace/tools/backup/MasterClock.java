@@ -16,9 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps the master's offsets to times, using a separate connection. Millrace reports its recorded
- * times, including past ones, by MILLRACE TIMES. Every server's offset and clock are also sampled;
- * that is all a stock server offers, and it proves that an idle master had no writes.
+ * Maps the master's replication offsets to timestamps, using a separate connection. A Millrace
+ * master reports its recorded timestamps through MILLRACE TIMES. This class also samples the
+ * server's current offset and clock. Samples are the only source for a stock Redis, and they prove
+ * that an idle master had no writes.
  *
  * <p>Owned by: one thread.
  */
@@ -38,7 +39,10 @@ final class MasterClock implements AutoCloseable {
   private long askFrom;
   private long firstSampledOffset = -1;
 
-  /** Collects the marks after {@code known} of the history {@code id}. */
+  /**
+   * Creates a clock that collects the timestamps later than {@code known} for replication ID {@code
+   * id}.
+   */
   MasterClock(Login login, Address address, ReplicationId id, TimeMark known, SourceAge sourceAge) {
     this.sourceAge = sourceAge;
     this.login = login;
@@ -53,7 +57,7 @@ final class MasterClock implements AutoCloseable {
     return firstSampledOffset;
   }
 
-  /** Asks the server. After a failure the next call connects again. */
+  /** Fetches new timestamps from the server. After a failure, the next call reconnects. */
   void poll() throws IOException {
     try {
       if (connection == null) {
@@ -70,7 +74,7 @@ final class MasterClock implements AutoCloseable {
   }
 
   private @Nullable TimeMark sample(RespConnection server) throws IOException {
-    // In one packet, so that the server runs both at the same moment.
+    // Send TIME and INFO in one packet, so that the server runs both at the same moment.
     server.requests().command(StandardCharsets.UTF_8, List.of("TIME"));
     server.send("INFO", "replication");
     long millis;
@@ -96,7 +100,10 @@ final class MasterClock implements AutoCloseable {
         info.text("role").equals("slave") ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER);
   }
 
-  /** Adds the server's marks up to the sample; false if there is no room for all of them yet. */
+  /**
+   * Queues the timestamps that the server recorded up to the sample. Returns false if the queue
+   * fills up first.
+   */
   private boolean readRecorded(RespConnection server, TimeMark sample) throws IOException {
     while (waiting.size() < WAITING_MAX) {
       List<?> page;
@@ -127,9 +134,9 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Adds a mark recorded by the server. Marks from its time as a replica give the times of the last
-   * writes before a failover. They are ignored after a gap, when the replica may have been
-   * disconnected.
+   * Adds a timestamp that the server recorded. Timestamps recorded while the server was a replica
+   * are useful, because they date the last writes before a failover. Such a timestamp is ignored if
+   * it follows a gap, because the replica may have been disconnected.
    */
   void addRecorded(TimeMark mark) {
     long pauseMillis = mark.millis() - last.millis();
@@ -140,7 +147,10 @@ final class MasterClock implements AutoCloseable {
     }
   }
 
-  /** Keeps the first sample of each second, and the last one if the offset changes around it. */
+  /**
+   * Thins out the samples, keeping the first one of each second. If the offset has changed, the
+   * last sample of the previous second is kept too.
+   */
   private void addSample(TimeMark sample) {
     if (firstSampledOffset < 0) {
       firstSampledOffset = sample.offset();
@@ -155,7 +165,7 @@ final class MasterClock implements AutoCloseable {
     add(sample);
   }
 
-  /** Keeps the latest sample too. */
+  /** Queues the most recently skipped sample, if there is one. */
   void keepSkipped() {
     if (skipped != null) {
       add(skipped);
@@ -171,7 +181,7 @@ final class MasterClock implements AutoCloseable {
     }
   }
 
-  /** Removes the marks up to an offset. */
+  /** Removes and returns the queued timestamps up to an offset. */
   List<TimeMark> takeUpTo(long offset) {
     List<TimeMark> due = new ArrayList<>();
     while (!waiting.isEmpty() && waiting.getFirst().offset() <= offset) {

@@ -3,13 +3,16 @@ package dev.millrace.tools.backup;
 import dev.millrace.tools.resp.Address;
 import org.jspecify.annotations.Nullable;
 
-/** Supplies the server that a backup should currently follow. Any thread. */
+/** Supplies the server that a backup should currently follow. Thread-safe. */
 @FunctionalInterface
 interface MasterSource {
-  /** The server, as last known; null if its shard has left the cluster. Does not wait. */
+  /**
+   * Returns the last known master address without blocking, or null if the shard has left the
+   * cluster.
+   */
   @Nullable Address master();
 
-  /** Whether Sentinels watch it. */
+  /** Whether Sentinels monitor the master. */
   default boolean isUnderSentinel() {
     return false;
   }

@@ -6,7 +6,7 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base that is being added to the current branch.
+ * A base snapshot that is being added to a backup.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -17,8 +17,9 @@ interface NewBase extends AutoCloseable {
     void writeTo(OutputStream out) throws IOException;
 
     /**
-     * The resume position announced by the master, or null if the transfer is not resumable. Only
-     * the bytes after it are written, and the target keeps a partial base if the connection breaks.
+     * Returns the position in the RDB file from which the master sends, or null if the transfer is
+     * not resumable. {@link #writeTo} writes only the bytes from that position on. If a resumable
+     * transfer breaks, the target keeps the partial file.
      */
     default @Nullable BasePart start() {
       return null;
@@ -28,10 +29,13 @@ interface NewBase extends AutoCloseable {
   /** Stores the dataset durably, and returns its length. */
   long store(Dataset dataset) throws IOException;
 
-  /** Makes it a base of the branch; false if no segment begins at its offset. */
+  /**
+   * Adds the stored snapshot to the backup. Returns false if no segment begins at the snapshot's
+   * offset.
+   */
   boolean adopt() throws IOException;
 
-  /** Discards it, unless it was adopted. */
+  /** Discards the snapshot unless {@link #adopt} succeeded. */
   @Override
   void close() throws IOException;
 }

@@ -10,19 +10,26 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Decides whether a deployment may write a backup, and records it as the {@link BackupOwner}.
- * Replication IDs cannot decide that alone: a restore or an empty restart changes them.
+ * Decides whether a deployment may write to a backup, and records the deployment as the {@link
+ * BackupOwner}. Replication IDs alone do not identify a deployment, because they change after a
+ * restore or a restart without data.
  *
  * <p>Owned by: the thread that supervises the shards.
  */
 final class Ownership {
-  /** Asks the servers, which is necessary only if the name and the addresses do not decide. */
+  /**
+   * Queries the servers for their dataset's identity. Needed only if the deployment's name and
+   * addresses do not settle who owns the backup.
+   */
   @FunctionalInterface
   interface Servers {
     Lineage lineage() throws IOException;
   }
 
-  /** The owner to record, how to treat another writer, and what to tell the operator. */
+  /**
+   * An ownership decision: the owner to record, how to treat another writer, and the warning for
+   * the operator.
+   */
   private record Claim(BackupOwner owner, Contention contention, String warning) {}
 
   private final Destination destination;
@@ -30,7 +37,10 @@ final class Ownership {
   private final String consent;
   private final Servers servers;
 
-  /** The consent is the label of an owner that may be replaced, or empty. */
+  /**
+   * Creates the ownership check. {@code consent} is the value of --replace-deployment: the owner
+   * that may be replaced, or empty.
+   */
   Ownership(Destination destination, BackupOwner own, String consent, Servers servers) {
     this.destination = destination;
     this.own = own;
@@ -39,8 +49,8 @@ final class Ownership {
   }
 
   /**
-   * Becomes the only writer. A deployment that is refused never holds the lease or the lock for
-   * long.
+   * Acquires exclusive write access and records the owner. If this deployment is refused, it holds
+   * the lease or lock only briefly, if at all.
    */
   void acquire(boolean mayStandBy, Consumer<String> report)
       throws IOException, InterruptedException {
@@ -48,7 +58,7 @@ final class Ownership {
       Contention contention = claim().contention;
       return contention == Contention.STAND_BY && !mayStandBy ? Contention.FAIL : contention;
     });
-    // The previous writer may have changed the backup meanwhile.
+    // Decide again, because the previous writer may have changed the backup during the wait.
     Claim claim = claim();
     destination.save("", BackupOwner.FILE, claim.owner.text());
     if (!claim.warning.isEmpty()) {
@@ -84,7 +94,7 @@ final class Ownership {
                 .formatted(destination, own.label()));
       }
     } else if (isUnnamed) {
-      // The recorded address may have been a typing error.
+      // Nothing is stored yet, so replace the recorded owner, whose address may have been a typo.
       return new Claim(own, Contention.STAND_BY, "");
     }
     throw new FatalBackupException(
@@ -93,7 +103,7 @@ final class Ownership {
   }
 
   private Claim takeOver(BackupOwner recorded) throws IOException {
-    // No writer is stopped for a server that cannot be reached.
+    // Check that our servers are reachable before displacing the current writer.
     var _ = servers.lineage();
     return new Claim(
         own,

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one base that is on its way into a backup's directory. It outlives a broken connection, and a
- * restart of the backup.
+ * The partially downloaded base snapshot of a backup directory. The file survives a broken
+ * connection and a restart of the backup.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -24,7 +24,7 @@ final class PartialBaseFile implements Closeable {
     this.directory = directory;
   }
 
-  /** Restores what an earlier run left. The directory must be locked. */
+  /** Reopens the partial file of an earlier run, if any. The directory must be locked. */
   void restore() throws IOException {
     partial = PartialBase.findIn(FileSegmentStore.existing(directory));
   }
@@ -34,9 +34,9 @@ final class PartialBaseFile implements Closeable {
   }
 
   /**
-   * Receives what is missing of a base, verifies the whole, and moves it to {@code target}.
+   * Receives the rest of a base snapshot, verifies the whole file, and moves it to {@code target}.
    *
-   * @param start as the master has announced it
+   * @param start the position from which the master sends
    */
   void receive(NewBase.Dataset dataset, BasePart start, Path target) throws IOException {
     if (!start.isResumed()) {

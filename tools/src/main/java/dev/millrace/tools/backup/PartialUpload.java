@@ -12,13 +12,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one base that is on its way into a bucket. Its upload stays open while the connection to the
- * master is broken, and needs no local file; so it ends with this process.
+ * The partially uploaded base snapshot of a backup in a bucket. The upload survives a broken
+ * connection to the master. It has no local file, so it does not survive a restart of this process.
  *
  * <p>Owned by: one thread at a time.
  */
 final class PartialUpload {
-  /** An upload, and how much of which base it has been given. */
+  /** Passes a snapshot's bytes to an upload, and tracks their count and checksum. */
   private static final class Sink extends OutputStream {
     private final BaseUpload upload;
     private final BaseIdentity base;
@@ -38,7 +38,8 @@ final class PartialUpload {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-      // Stays set if the upload fails, which then lacks an unknown part.
+      // The flag stays set if the write throws, because it is then unknown which bytes were
+      // uploaded.
       isWriting = true;
       upload.write(bytes, offset, length);
       isWriting = false;
@@ -50,7 +51,7 @@ final class PartialUpload {
   private final Consumer<BaseUpload> discard;
   private @Nullable Sink held;
 
-  /** Holds nothing yet; {@code discard} deletes the objects of a closed upload. */
+  /** Creates an instance with no upload. {@code discard} deletes the objects of a closed upload. */
   PartialUpload(Consumer<BaseUpload> discard) {
     this.discard = discard;
   }
@@ -60,11 +61,11 @@ final class PartialUpload {
   }
 
   /**
-   * Receives what is missing of a base, and verifies the whole.
+   * Receives the rest of a base snapshot, and verifies the whole snapshot.
    *
-   * @param start as the master has announced it
-   * @param fresh begins an upload
-   * @return the upload that has been given all of it, which is the caller's to finish
+   * @param start the position from which the master sends
+   * @param fresh creates a new upload
+   * @return the upload with all bytes written, which the caller must finish
    */
   BaseUpload receive(NewBase.Dataset dataset, BasePart start, Supplier<BaseUpload> fresh)
       throws IOException {

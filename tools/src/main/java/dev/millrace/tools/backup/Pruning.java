@@ -17,13 +17,16 @@ final class Pruning {
 
     void dropOldestBranch() throws IOException;
 
-    /** Drops the oldest branch's first base, and its stream up to the next base. */
+    /** Deletes the oldest base snapshot, and the segments up to the next snapshot. */
     void dropOldestBase() throws IOException;
   }
 
   private Pruning() {}
 
-  /** Drops the oldest bases and their segments while a limit is exceeded, but never the newest. */
+  /**
+   * Deletes the oldest base snapshots and their segments until the retention limits are met. The
+   * newest snapshot is always kept.
+   */
   static void apply(
       Subject backup, RetentionOptions limits, long nowMillis, Consumer<String> report)
       throws IOException {

@@ -19,11 +19,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replication connection of a backup, which acts as a replica. While waiting for the server it
- * calls a {@link Pulse} a few times per second. While its owner is blocked on the store, a thread
- * sends keepalive newlines, like a loading replica.
+ * The replication connection of a backup, which acts as a replica. While waiting for the server, it
+ * runs a {@link Pulse} callback a few times per second. While the owning thread is blocked on
+ * storage, a background thread sends keepalive newlines, as a loading replica does.
  *
- * <p>Owned by: one thread at a time; any may close it.
+ * <p>Owned by: one thread at a time; any thread may close the link.
  */
 final class ReplicationLink implements AutoCloseable {
   static final int PULSE_MILLIS = 200;
@@ -37,7 +37,10 @@ final class ReplicationLink implements AutoCloseable {
   private static final int MARK_BYTES = 40;
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /** Periodic work; it cancels the wait by throwing. */
+  /**
+   * A callback that runs periodically while the link waits for the server. It can cancel the wait
+   * by throwing.
+   */
   @FunctionalInterface
   interface Pulse {
     void beat() throws IOException;
@@ -63,7 +66,7 @@ final class ReplicationLink implements AutoCloseable {
   private @Nullable BasePart offered;
 
   /**
-   * Takes over a connection that has logged in.
+   * Takes ownership of an authenticated connection.
    *
    * @param compress whether to offer zstd
    */
@@ -85,28 +88,30 @@ final class ReplicationLink implements AutoCloseable {
   }
 
   /**
-   * Tells the server that a base can be resumed here; a stock server ignores that.
+   * Tells the server that this backup can resume an interrupted snapshot transfer. Stock Redis
+   * ignores the offer.
    *
-   * @param held what is kept of a base, or null
+   * @param held the part of the snapshot already received, or null
    */
   void offerResumption(@Nullable BasePart held) throws IOException {
     configure("capa", BasePart.OPTION);
     offered = held != null && configure(BasePart.OPTION, held.toString()) ? held : null;
   }
 
-  /** Asks for no stream after the dataset. */
+  /** Asks the server to send only the RDB, without the replication stream after it. */
   void requestDatasetOnly() throws IOException {
     isDatasetOnly = configure("rdb-only", "1");
   }
 
-  /** Asks for the stream after {@code offset} of {@code id}; without an ID, for a full sync. */
+  /** Sends PSYNC with the given replication ID and offset. A null ID requests a full sync. */
   Sync psync(@Nullable ReplicationId id, long offset, Pulse pulse) throws IOException {
     if (!mode.needsFile()) {
       configure("capa", "eof");
     }
     configure("capa", "psync2");
-    // Only Millrace accepts sync-less. Avoid Valkey's compression: its frames stay open, and stored
-    // data cannot be retracted if the checksum later fails.
+    // Offer zstd only to Millrace, the only server that accepts REPLCONF sync-less. Valkey keeps
+    // its compressed frames open, so their checksum could fail after the data is already in the
+    // backup.
     if (compress && configure("sync-less", "0")) {
       configure("capa", "zstd");
       configure("capa", "millrace");
@@ -146,13 +151,16 @@ final class ReplicationLink implements AutoCloseable {
         }
       }
     } catch (IOException _) {
-      // The owner's next read reports it.
+      // The owning thread sees the error on its next read.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Waits until the server begins to send the dataset of a full sync, and returns it unread. */
+  /**
+   * Waits until the server starts sending the RDB of a full sync, and returns a handle for reading
+   * the RDB.
+   */
   NewBase.Dataset awaitDataset(Sync sync, Pulse pulse) throws IOException {
     String first;
     try {
@@ -162,7 +170,8 @@ final class ReplicationLink implements AutoCloseable {
       throw e;
     }
     BasePart start = BasePart.announcedBy(first, sync.offset(), offered);
-    // A master without resumable bases closes its socket early, so a keepalive would cause a reset.
+    // Send keepalives only if the transfer is resumable. Other masters close the socket early, and
+    // a keepalive would then cause a TCP reset.
     if (isDatasetOnly && start != null) {
       keepAlive();
     }
@@ -188,7 +197,8 @@ final class ReplicationLink implements AutoCloseable {
     Payload payload = new Payload(header, pulse, start == null ? mode::disklessTimedOut : () -> {});
 
     try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-      // The header tells the format: the middle of a base may well look like an envelope.
+      // For a resumable transfer, the header says whether the data is compressed. Detection by
+      // content is unsafe, because the middle of an RDB can look like a compression header.
       ReadableByteChannel rdb =
           start == null
               ? decoded
@@ -256,11 +266,11 @@ final class ReplicationLink implements AutoCloseable {
 
     @Override
     public void close() {
-      // The stream follows on the same connection.
+      // Leave the connection open, because the replication stream follows the RDB.
     }
   }
 
-  /** The next line that is not empty: a busy master sends empty ones. */
+  /** Reads the next non-empty line. A busy master sends empty lines as keepalives. */
   private String line(Pulse pulse) throws IOException {
     StringBuilder line = new StringBuilder();
     byte[] one = new byte[1];
@@ -276,7 +286,7 @@ final class ReplicationLink implements AutoCloseable {
     return line.toString();
   }
 
-  /** Reads available stream bytes; returns 0 if none arrive before the next pulse is due. */
+  /** Reads available stream bytes; returns 0 if none arrive within {@link #PULSE_MILLIS}. */
   synchronized int read(byte[] into, int offset, int length) throws IOException {
     return stream.read(into, offset, length);
   }

@@ -13,14 +13,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a master's stream can continue a backup: at its end, or at the divergence point.
+ * The position from which a backup can resume by partial resync: the backup's end, or the point
+ * where it diverged from the master.
  *
  * @param id the replication ID to send in PSYNC
- * @param divergence the point to fork a new branch from; null if the branch itself is continued
+ * @param divergence the point at which a new backup history must start; null if the current history
+ *     continues
  */
 record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergence) {
 
-  /** Compares the newest branch with the server's history; null if only a full sync can help. */
+  /**
+   * Finds the resume position by comparing the backup with the server's replication history.
+   * Returns null if a full sync is needed.
+   */
   static @Nullable Resumption find(
       BackupTarget target, RespConnection server, Consumer<String> report) throws IOException {
     InfoText info = server.info("replication");
@@ -37,7 +42,10 @@ record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergen
     return of(target, branch, ServerHistory.of(server, info), report);
   }
 
-  /** Decides for the target's newest branch. */
+  /**
+   * Returns the resume position in the target's newest backup history, or null if a full sync is
+   * needed.
+   */
   static @Nullable Resumption of(
       BackupTarget target, Branch branch, ServerHistory history, Consumer<String> report) {
     ServerHistory.Shared common = history.sharedWith(branch);

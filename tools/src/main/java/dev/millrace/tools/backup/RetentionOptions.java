@@ -11,7 +11,10 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The options of {@code backup} that say when it takes a new base, and how much it keeps. */
+/**
+ * The options of {@code backup} that control when a new base snapshot is taken and how much data is
+ * kept.
+ */
 final class RetentionOptions {
   private static final long STREAM_BYTES_MIN = 64L << 20;
   private static final Pattern SIZE = Pattern.compile("(\\d{1,12})(?:([kmgt])(b?))?");
@@ -48,7 +51,10 @@ final class RetentionOptions {
     return bytes > keepBytes || (keepFor != null && ageMillis > keepFor.toMillis());
   }
 
-  /** A base is due when replaying the stream since the last one costs more than loading it. */
+  /**
+   * Whether to take a new base snapshot. One is due if the last snapshot is too old, or if the
+   * stream since then costs more to replay than a snapshot costs to load.
+   */
   boolean isBaseDue(long baseBytes, long baseAgeMillis, long streamBytes) {
     long ageMax =
         Math.min(baseEvery.toMillis(), keepFor == null ? Long.MAX_VALUE : keepFor.toMillis() / 2);

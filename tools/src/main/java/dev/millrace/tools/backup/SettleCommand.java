@@ -15,7 +15,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code millrace backup settle}: the operator's word that a {@link LostShard} is no longer needed.
+ * {@code millrace backup settle}: records the operator's confirmation that a {@link LostShard} is
+ * no longer needed.
  */
 @Command(
     name = "settle",
@@ -46,7 +47,7 @@ public final class SettleCommand implements Callable<Integer> {
 
   @Mixin private final DestinationOptions options = new DestinationOptions();
 
-  /** Prints the result there. */
+  /** Creates the command, which prints its result to {@code out}. */
   public SettleCommand(PrintWriter out) {
     this.out = out;
   }
@@ -68,7 +69,7 @@ public final class SettleCommand implements Callable<Integer> {
       }
       long since =
           drained ? shard.goneSince() : Math.max(shard.goneSince(), System.currentTimeMillis());
-      // A repeated command must not move the time.
+      // Running the command again must not change the recorded time.
       if (LostShard.isSettled(destination.stored(), shard, since)) {
         out.println(name + " is already settled");
       } else {

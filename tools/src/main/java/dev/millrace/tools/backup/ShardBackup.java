@@ -52,16 +52,16 @@ final class ShardBackup {
   }
 
   /**
-   * How far the stored backup lags behind its master. Any thread.
+   * Returns how far the stored backup lags behind its master. May be called from any thread.
    *
-   * @param startMillis the reference time while nothing is stored
+   * @param startMillis the time from which lag is measured while nothing is stored
    */
   long lagMillis(long nowMillis, long startMillis) throws IOException {
     long complete = target.completeUntilMillis();
     return Math.max(sourceAge.staleMillis(), nowMillis - (complete == 0 ? startMillis : complete));
   }
 
-  /** Returns when it is stopped or, with {@code --once}, has caught up. */
+  /** Runs the backup until it is stopped or, with {@code --once}, has caught up. */
   void run() throws IOException, InterruptedException {
     try (target) {
       target.acquire();
@@ -93,8 +93,8 @@ final class ShardBackup {
   }
 
   /**
-   * Whether the attempt made progress on a resumable base, in which case even {@code --once}
-   * retries.
+   * Whether the failed attempt received more of a resumable snapshot. If so, the backup retries
+   * even with {@code --once}.
    */
   private static boolean hasAdvanced(
       @Nullable BasePart before, @Nullable BasePart after, @Nullable BasePart ofEarlierRun) {
@@ -104,7 +104,8 @@ final class ShardBackup {
     if (before != null && before.base().equals(after.base())) {
       return after.position() > before.position();
     }
-    // The master may no longer have the base that an earlier run began.
+    // Starting a different snapshot also counts if the previous one came from an earlier run,
+    // because the master may have deleted that one.
     return after.isResumed() && (before == null || before.equals(ofEarlierRun));
   }
 
@@ -121,7 +122,8 @@ final class ShardBackup {
       refuseIfJustDemoted(server);
       Resumption resumption = Resumption.find(target, server, this::trouble);
       if (source.isUnderSentinel()) {
-        // A stock Sentinel lists every replica whose address resolves.
+        // Announce an unresolvable address, because a stock Sentinel would otherwise list the
+        // backup as a replica.
         link.configure("ip-address", "millrace-backup.invalid");
       }
       link.offerResumption(target.heldPart());
@@ -239,7 +241,10 @@ final class ShardBackup {
     }
   }
 
-  /** Returns whether a new base was adopted. The stream continues if taking one fails. */
+  /**
+   * Starts or completes the download of a new base snapshot, and returns whether one was added. A
+   * failure stops the backup only with {@code --once}.
+   */
   private boolean renewBase(Session session, ReplicationLink.Pulse pulse) throws IOException {
     try {
       if (session.renewal.adoptIfReady()) {

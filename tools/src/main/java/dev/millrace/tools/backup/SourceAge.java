@@ -7,9 +7,9 @@ import java.util.function.Consumer;
 
 /**
  * Reports when the source of a backup is a stale replica. The backup continues, because old data is
- * better than none, but it is then older than its times of receipt say.
+ * better than none. Its data is then older than its timestamps suggest.
  *
- * <p>Owned by: one thread; {@link #staleMillis} is for any.
+ * <p>Owned by: one thread; any thread may call {@link #staleMillis}.
  */
 final class SourceAge {
   private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -22,7 +22,7 @@ final class SourceAge {
     this.report = report;
   }
 
-  /** Takes the source's {@code INFO replication}. */
+  /** Updates the data age from the source server's {@code INFO replication}. */
   void note(InfoText info) throws IOException {
     boolean wasStale = staleMillis > 0;
     if (!info.text("master_data_stale").equals("1")) {
@@ -33,7 +33,7 @@ final class SourceAge {
       return;
     }
     long age = info.number("master_data_age_ms");
-    // An age without a bound must raise the same alerts as a large one.
+    // Treat an unknown age as very large, so that it raises the same alerts.
     staleMillis = age < 0 ? System.currentTimeMillis() : Math.max(1, age);
     if (!wasStale || System.nanoTime() - reportedNanos >= REPEAT_NANOS) {
       reportedNanos = System.nanoTime();

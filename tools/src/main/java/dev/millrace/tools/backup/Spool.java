@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Local files that hold segments until they are uploaded. They are unlinked, so a crash leaves
- * nothing behind, and the master resends the data. Thread-safe.
+ * Local files that hold segments until they are uploaded. The files are unlinked while open, so a
+ * crash leaves nothing behind. After a crash the master resends the data. Thread-safe.
  */
 final class Spool implements Closeable {
   private final Path directory;

@@ -28,7 +28,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code millrace backup status}: what a backup covers, for people and for monitoring. */
+/**
+ * {@code millrace backup status}: prints the periods that a backup covers, as text or as Prometheus
+ * metrics.
+ */
 @Command(
     name = "status",
     description = "Print the times that a backup covers, its gaps, its age and its size.",
@@ -126,7 +129,10 @@ public final class StatusCommand implements Callable<Integer> {
     return status.equals("ok") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
   }
 
-  /** Describes a timeline and returns its end time, or 0 if that is unknown. */
+  /**
+   * Adds the report lines for one shard's backup. Returns the time at which that backup ends, or 0
+   * if unknown.
+   */
   private long describe(Timeline timeline) throws IOException {
     long endMillis = 0;
     for (Branch branch : timeline.branches()) {
@@ -180,7 +186,10 @@ public final class StatusCommand implements Callable<Integer> {
     return endMillis;
   }
 
-  /** Reports a gap if a whole second lies between two times, of which the first is known. */
+  /**
+   * Reports a gap if at least one whole second lies between the two times. Does nothing if the
+   * first time is 0 (unknown).
+   */
   private void gapBetween(long fromMillis, long toMillis, String why) {
     if (fromMillis != 0 && toMillis / 1000 > fromMillis / 1000 + 1) {
       gap(fromMillis, toMillis, why);

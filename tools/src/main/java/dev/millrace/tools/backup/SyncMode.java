@@ -1,9 +1,9 @@
 package dev.millrace.tools.backup;
 
 /**
- * Whether a stock master may send its dataset without a file. It ends such a diskless sync if the
- * backup reads nothing for {@code repl-timeout}, whatever the backup sends meanwhile. It has no
- * such limit for a file. Thread-safe.
+ * Chooses between a diskless and a disk-based full sync from a stock Redis master. The master
+ * aborts a diskless sync if the backup reads nothing for {@code repl-timeout}, even if the backup
+ * sends keepalives. A disk-based sync has no such limit. Thread-safe.
  */
 final class SyncMode {
   private volatile boolean needsFile;
@@ -12,12 +12,17 @@ final class SyncMode {
     return needsFile;
   }
 
-  /** A diskless sync broke after the backup had paused in reading it. */
+  /**
+   * Switches to disk-based sync, because a diskless sync broke after the backup had paused reading.
+   */
   void disklessTimedOut() {
     needsFile = true;
   }
 
-  /** The master did not begin to send its dataset, perhaps because it cannot write a file. */
+  /**
+   * Switches back to diskless sync. Called when the master sent no RDB, perhaps because it cannot
+   * write a file.
+   */
   void notBegun() {
     needsFile = false;
   }

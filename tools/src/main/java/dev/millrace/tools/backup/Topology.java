@@ -17,10 +17,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the masters behind the addresses that a backup was given: a server, Sentinels or voters, or
- * nodes of a cluster.
+ * Discovers the masters to back up from the given addresses, which may be a server, Sentinels,
+ * voters or cluster nodes.
  *
- * <p>Threads: one refreshes; any may use the {@link MasterSource}s.
+ * <p>Threads: one thread calls {@link #refresh}; any thread may use the {@link MasterSource}s.
  */
 final class Topology {
   private static final int REPLY_SECONDS_MAX = 5;
@@ -49,7 +49,10 @@ final class Topology {
 
   private volatile Kind kind = Kind.UNKNOWN;
 
-  /** The masters by the name of their subdirectory, which is empty outside a cluster. */
+  /**
+   * The master addresses, keyed by shard name (the shard's subdirectory). Outside a cluster, the
+   * name is the empty string.
+   */
   private volatile Map<String, Address> masters = Map.of();
 
   Topology(
@@ -98,7 +101,7 @@ final class Topology {
         });
   }
 
-  /** Queries the lineage of the servers' dataset, without writing anything. */
+  /** Queries the servers for the IDs that identify their dataset. Writes nothing to the backup. */
   Lineage lineage(Login ofMaster) throws IOException {
     return askAny((contact, server) -> {
       requireSameKind(destination.stored().shards());
@@ -123,7 +126,7 @@ final class Topology {
     }
   }
 
-  /** Asks the first contact that replies. */
+  /** Tries the query on each known address in turn, and returns the first successful result. */
   private <T> T askAny(Query<T> query) throws IOException {
     IOException failure = null;
     for (Address contact : List.copyOf(contacts)) {

@@ -17,7 +17,10 @@ final class Trouble {
     this.report = report;
   }
 
-  /** Describes a failure. An unexpected one may be a mere wrapper, so its root cause is added. */
+  /**
+   * Describes a failure. Appends the root cause of an unexpected exception, which may be only a
+   * wrapper.
+   */
   static String describe(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null) {

@@ -5,7 +5,8 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Finds the ends of commands and transactions in what a master sends, and its requests for an ACK.
+ * Scans a replication stream for the ends of commands and transactions, and for REPLCONF GETACK
+ * requests.
  *
  * <p>Owned by: one thread.
  */
@@ -13,7 +14,10 @@ final class UnitFramer {
   private final CommandScanner commands = new CommandScanner();
   private boolean ackRequested;
 
-  /** Returns the position after the first unit that ends in {@code [from, to)}, or else -1. */
+  /**
+   * Returns the position after the first command or transaction that ends in {@code [from, to)}, or
+   * -1 if none does.
+   */
   int nextUnitEnd(byte[] bytes, int from, int to) throws IOException {
     MemorySegment received = MemorySegment.ofArray(bytes).asSlice(0, to);
     for (long at = from; ; at = commands.position()) {
@@ -30,7 +34,7 @@ final class UnitFramer {
     }
   }
 
-  /** Whether a REPLCONF GETACK has passed since the last call. */
+  /** Whether a REPLCONF GETACK was seen since the last call. */
   boolean takeAckRequest() {
     boolean requested = ackRequested;
     ackRequested = false;

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one producer; the producer and the uploader both run writes.
  */
 final class UploadQueue {
-  /** The minimum charge per entry, which also bounds the number of writes and open files. */
+  /**
+   * The minimum size counted for a queue entry. This makes the byte limit also cap the number of
+   * pending writes and open files.
+   */
   private static final long ENTRY_BYTES_MIN = 1 << 20;
 
   /** Background work that runs only when the queue is empty. */
@@ -33,7 +36,10 @@ final class UploadQueue {
   private final ReentrantLock running = new ReentrantLock(true);
   private volatile @Nullable FatalBackupException fatal;
 
-  /** Adds a write that keeps this much local data until it has run. */
+  /**
+   * Queues a write. {@code heldBytes} is the size of the local data that is kept until the write
+   * has run.
+   */
   void add(Task task, long heldBytes) {
     Entry entry = new Entry(task, Math.max(heldBytes, ENTRY_BYTES_MIN));
     bytes.addAndGet(entry.bytes);
@@ -51,7 +57,10 @@ final class UploadQueue {
     }
   }
 
-  /** Runs the first write, or else the chore; returns false if there was nothing to do. */
+  /**
+   * Runs the oldest pending write, or the background work if the queue is empty. Returns false if
+   * there was nothing to do.
+   */
   boolean step(Chore chore) throws IOException {
     running.lock();
     try {

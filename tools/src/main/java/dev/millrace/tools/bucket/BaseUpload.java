@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Uploads a base while it is being received, without a local file. A write waits while all
- * transfers are busy, which slows the sender down.
+ * Uploads a base snapshot while it is being received, without a local file. A write blocks while
+ * all upload threads are busy, which slows the sender down.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -27,9 +27,9 @@ public final class BaseUpload extends OutputStream {
   private long position;
 
   /**
-   * Starts an upload for the catalog's writer.
+   * Starts an upload under the current writer's key prefix.
    *
-   * @param number unique among the writer's bases
+   * @param number distinguishes this snapshot from the writer's other snapshots
    */
   public BaseUpload(Contents contents, int number, TimeMark taken, Consumer<String> report) {
     this.contents = contents;
@@ -76,7 +76,7 @@ public final class BaseUpload extends OutputStream {
     });
   }
 
-  /** Returns when all that was written is stored. */
+  /** Blocks until all written bytes are stored in the bucket. */
   public void finish() throws IOException {
     if (buffered > 0 || position == 0) {
       startPart();
@@ -84,7 +84,7 @@ public final class BaseUpload extends OutputStream {
     uploads.finish();
   }
 
-  /** Its entry for the catalog, once it is finished. */
+  /** Returns the snapshot's catalog entry. Valid after {@link #finish}. */
   public StoredFile file() {
     return new StoredFile(
         stem, taken.offset(), taken.offset(), position, new TimeSpan(taken, taken, true));

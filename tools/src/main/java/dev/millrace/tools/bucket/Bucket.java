@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param conditional false if the user has declared a single writer
  */
 public record Bucket(ObjectStore store, String prefix, Transfers transfers, boolean conditional) {
-  /** All objects of a store that has conditional writes. */
+  /** Creates a view of a whole store, which must support conditional writes. */
   public Bucket(ObjectStore store, Transfers transfers) {
     this(store, "", transfers, true);
   }
 
-  /** The objects of a cluster's shard; this bucket itself if the name is empty. */
+  /** Returns a view of one cluster shard's objects, or this bucket if the shard name is empty. */
   public Bucket resolve(String shard) {
     return shard.isEmpty() ? this : new Bucket(store, prefix + shard + "/", transfers, conditional);
   }
@@ -43,10 +43,10 @@ public record Bucket(ObjectStore store, String prefix, Transfers transfers, bool
   }
 
   /**
-   * Writes an object unless it has changed.
+   * Writes an object only if it still has the expected version.
    *
-   * @param version the expected one; null if the object is expected not to exist
-   * @return the new version; null if the object was not as expected
+   * @param version the expected version; null if the object must not exist
+   * @return the new version; null if the condition failed
    */
   public @Nullable String replace(String name, @Nullable String version, byte[] bytes)
       throws StoreException {

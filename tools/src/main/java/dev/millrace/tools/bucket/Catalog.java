@@ -11,15 +11,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The manifest of one server's or shard's backup, excluding its tails. It is the only data that is
- * ever replaced, always by a conditional write, and it is never deleted. Immutable.
+ * The manifest of one server's or shard's backup in a bucket. It does not list tail objects, the
+ * incremental uploads of the open segment. The catalog is the only backup data that is ever
+ * replaced, always by a conditional write. It is never deleted. Immutable.
  *
- * @param writer the only writer that may change it: its generation, a dash and its random ID
- * @param sequence identifies the tails that continue this catalog, so that a reader with an older
- *     catalog ignores later tails
- * @param branches oldest first
+ * @param writer the only writer that may change the catalog, as GENERATION-ID with a random ID
+ * @param sequence the number in the names of this catalog's tail objects, so that a reader with an
+ *     older catalog ignores newer tail objects
+ * @param branches the backup histories, oldest first
  * @param trash prefixes of obsolete objects, each with the time it was dropped
- * @param deleteFailure why the last attempt to delete them failed; empty if it did not
+ * @param deleteFailure why the last deletion of obsolete objects failed; empty if it succeeded
  */
 public record Catalog(
     String writer,
@@ -34,7 +35,7 @@ public record Catalog(
     return Long.parseLong(writer.substring(0, writer.indexOf('-')));
   }
 
-  /** The name prefix of this catalog's tails. */
+  /** Returns the name prefix of the incremental uploads (tail objects) that follow this catalog. */
   String tailPrefix() {
     return writer + "/tail-" + sequence + "-";
   }
@@ -44,7 +45,8 @@ public record Catalog(
   }
 
   /**
-   * The number for a new branch: the current time, raised above all existing numbers if necessary.
+   * Returns the ID for a new {@link StoredBranch}: the current time, raised above all existing IDs
+   * if necessary.
    */
   public long nextIdentity(long nowMillis) {
     return Math.max(nowMillis, branches.isEmpty() ? 0 : branches.getLast().identity() + 1);
@@ -58,24 +60,26 @@ public record Catalog(
     return new Catalog(writer, sequence + 1, branches, trash, deleteFailure);
   }
 
-  /** Returns a copy with the branch appended. */
+  /** Returns a copy with the {@link StoredBranch} appended. */
   public Catalog withBranch(StoredBranch branch) {
     return with(Stream.concat(branches.stream(), Stream.of(branch)).toList());
   }
 
-  /** Returns a copy with the change applied to the newest branch. */
+  /** Returns a copy with the change applied to the newest {@link StoredBranch}. */
   public Catalog withNewest(UnaryOperator<StoredBranch> change) {
     List<StoredBranch> all = new ArrayList<>(branches);
     all.add(change.apply(all.removeLast()));
     return with(all);
   }
 
-  /** Returns a copy without the oldest branch. */
+  /** Returns a copy without the oldest {@link StoredBranch}. */
   public Catalog withoutOldestBranch(long nowMillis) {
     return pruned(branches.subList(1, branches.size()), nowMillis);
   }
 
-  /** Returns a copy without the oldest base and the stream up to the next base. */
+  /**
+   * Returns a copy that drops the oldest base snapshot and the segments up to the next snapshot.
+   */
   public Catalog withoutOldestBase(long nowMillis) {
     List<StoredBranch> all = new ArrayList<>(branches);
     all.addFirst(all.removeFirst().withoutOldestBase());
@@ -100,7 +104,10 @@ public record Catalog(
     return new Catalog(writer, sequence, branches, all, deleteFailure);
   }
 
-  /** Returns a copy without the swept trash entries. An entry renewed meanwhile is kept. */
+  /**
+   * Returns a copy without the trash entries whose objects were deleted. An entry whose timestamp
+   * changed during the deletion is kept.
+   */
   Catalog afterSweep(Map<String, Long> emptied, String failure) {
     Map<String, Long> left = new TreeMap<>(trash);
     emptied.forEach(left::remove);

@@ -18,8 +18,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * One generation's writes to the backup of a server or shard. Two writers cannot corrupt it,
- * because each uses its own object prefix, and only the writer named in the catalog can replace it.
+ * Writes the objects and the catalog of one server's or shard's backup. Each new writer gets a
+ * higher generation number. Two writers cannot corrupt the backup, because each uses its own object
+ * prefix, and only the writer named in the catalog can replace the catalog. Below, a tail is an
+ * incremental upload of the open segment.
  *
  * <pre>
  * 1. upload the objects       crash: orphans, which a later generation deletes
@@ -39,7 +41,7 @@ public final class CatalogWriter {
   private volatile Contents contents;
   private long revision;
 
-  /** Does not write before {@link #takeOver}. */
+  /** Creates the writer. Nothing is written to the bucket before {@link #takeOver}. */
   public CatalogWriter(Bucket bucket, InstantSource clock, RandomGenerator random) {
     this.bucket = bucket;
     this.clock = clock;
@@ -53,9 +55,10 @@ public final class CatalogWriter {
   }
 
   /**
-   * Raises the generation, which fences the previous writer, and keeps that writer's tails.
+   * Fences the previous writer by incrementing the generation number. That writer's incremental
+   * uploads are added to the catalog.
    *
-   * @return what was found
+   * @return the bucket's contents before the takeover
    */
   public Contents takeOver() throws IOException {
     Contents found = Contents.read(bucket);
@@ -79,12 +82,15 @@ public final class CatalogWriter {
     return CatalogText.encode(catalog, ++revision);
   }
 
-  /** Updates the catalog and keeps its tails valid. */
+  /** Updates the catalog. The incremental uploads of the open segment stay valid. */
   public void update(UnaryOperator<Catalog> change) throws IOException {
     replace(change.apply(contents.catalog()), contents.tails());
   }
 
-  /** Changes which stream continues the catalog. There must be no tails. */
+  /**
+   * Updates the catalog for a new backup history or replication ID. The open segment must have no
+   * incremental uploads.
+   */
   public void redirect(UnaryOperator<Catalog> change) throws IOException {
     Check.that(contents.tails().isEmpty(), "the tails would be lost");
     replace(change.apply(contents.catalog()).withNextSequence(), List.of());
@@ -104,7 +110,8 @@ public final class CatalogWriter {
   }
 
   /**
-   * Throws {@link FatalBackupException} unless the catalog names this writer; returns its version.
+   * Returns the catalog's current version. Throws {@link FatalBackupException} if this writer no
+   * longer owns the catalog.
    */
   public String requireOwned() throws IOException {
     byte[] head = CatalogText.head(contents.catalog().writer());
@@ -125,8 +132,8 @@ public final class CatalogWriter {
   }
 
   /**
-   * Uploads a tail from the stored end offset up to {@code end}; the source starts at the stored
-   * end.
+   * Uploads the open segment's new bytes, up to offset {@code end}, as one tail object. {@code
+   * bytes} starts at the first byte not yet uploaded.
    */
   public void putTail(ByteSource bytes, long end, List<TimeMark> marks) throws IOException {
     Contents before = contents;
@@ -142,7 +149,10 @@ public final class CatalogWriter {
     contents = before.with(before.catalog(), before.version(), tails);
   }
 
-  /** Stores a segment in place of the tails; the source begins where they do. */
+  /**
+   * Uploads a finished segment, which replaces its incremental uploads. {@code bytes} starts at the
+   * segment's first byte.
+   */
   public void putSegment(ByteSource bytes, long end, List<TimeMark> marks) throws IOException {
     Catalog before = contents.catalog();
     long start = before.branches().getLast().end();
@@ -163,7 +173,7 @@ public final class CatalogWriter {
     Map<String, Long> objects = contents.objects();
     List<Transfers.Task> uploads = new ArrayList<>();
     for (Part part : file.parts()) {
-      // A repeated call uploads only what is left.
+      // On a retry, skip the parts that are already uploaded.
       if (!objects.containsKey(part.name())) {
         List<TimeMark> own = part.position() == 0 ? marks : List.of();
         uploads.add(() -> objects.put(part.name(), part.upload(bucket, bytes, own)));
@@ -172,7 +182,7 @@ public final class CatalogWriter {
     bucket.transfers().runAll(uploads);
   }
 
-  /** Schedules the deletion of a base that did not become part of the backup. */
+  /** Schedules the deletion of an uploaded snapshot that was not added to the backup. */
   public void discard(BaseUpload base) throws IOException {
     update(catalog -> catalog.withTrash(List.of(base.file().prefix()), clock.millis()));
   }

@@ -13,11 +13,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of one server's or shard's objects in a bucket. Thread-safe.
+ * A point-in-time listing of one server's or shard's backup in a bucket. Thread-safe.
  *
- * @param version the catalog's version; null if there is none yet
- * @param tails the tails that continue the catalog's newest branch without a gap
- * @param missingTail describes the gap before any further tails; empty if there is none
+ * @param version the catalog's version; null if there is no catalog yet
+ * @param tails the incremental uploads that follow the catalog's last segment, up to the first gap
+ * @param missingTail a message that describes that gap; empty if there is no gap
  * @param objects the size of each object, by name
  * @param unreadable the problems that the listing revealed, by object name
  */
@@ -65,7 +65,7 @@ public record Contents(
         break;
       }
       if (part.isPresent()) {
-        // The last tail may still be uploading.
+        // Missing parts of the last file are not an error, because it may still be uploading.
         missing = tail.equals(listed.getLast()) ? "" : part.get();
         break;
       }
@@ -108,7 +108,7 @@ public record Contents(
         .toList();
   }
 
-  /** The catalog with its tails in the newest branch. */
+  /** Returns the catalog with the open segment's incremental uploads appended. */
   public Catalog whole() {
     return tails.isEmpty() ? catalog : catalog.withNewest(branch -> branch.withStream(tails));
   }
@@ -119,8 +119,8 @@ public record Contents(
   }
 
   /**
-   * Why a file that exists cannot be read; empty if the listing shows no reason. A restore still
-   * tries it, because an archived object may have been retrieved.
+   * Returns why an existing file is unreadable, or an empty string if the listing shows no problem.
+   * A restore tries the file anyway, because an archived object may have been retrieved.
    */
   public String obstacleTo(StoredFile file) {
     return file.parts().stream()
@@ -131,12 +131,14 @@ public record Contents(
         .orElse("");
   }
 
-  /** The same objects under another catalog, or with other tails. */
+  /**
+   * Returns a copy with a new catalog and list of incremental uploads, but the same object listing.
+   */
   Contents with(Catalog next, @Nullable String nextVersion, List<StoredFile> nextTails) {
     return new Contents(bucket, next, nextVersion, nextTails, "", objects, unreadable);
   }
 
-  /** Fetches a file's time marks. */
+  /** Downloads the timestamps stored with a file. */
   public List<TimeMark> marksOf(StoredFile file) throws IOException {
     Part first = file.parts().getFirst();
     return first.index(bucket, sizeOf(first)).marks();
@@ -150,7 +152,7 @@ public record Contents(
     return size;
   }
 
-  /** The size of the objects that are in use, without the trash. */
+  /** Returns the total size of the objects in use, excluding those that await deletion. */
   public long usedBytes() {
     return whole()
         .files()

@@ -20,21 +20,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decompressed, verified local copies of bases and segments. Each part is downloaded once, and only
- * if it is needed.
+ * Decompressed, verified local copies of the snapshots and segments in a bucket. Each object is
+ * downloaded once, and only if it is needed.
  *
  * <p>Owned by: one thread.
  */
 public final class Downloads implements Closeable {
-  /** How long the copies stay. */
+  /** How long downloaded files are kept. */
   public enum Mode {
-    /** Until the next one is fetched: for one pass over a backup of any size. */
+    /**
+     * Keeps a file only until the next file is fetched. Suits a single pass over a backup of any
+     * size.
+     */
     LATEST,
 
-    /** Until it is closed: for a restore, which reads its base and stream several times. */
+    /**
+     * Keeps all files until {@link Downloads#close}. Suits a restore, which reads its files several
+     * times.
+     */
     ALL,
 
-    /** Kept until {@link #clear}, so that a later process downloads only the rest. */
+    /** Keeps all files until {@link #clear}, so that a later run can resume the download. */
     RESUMABLE
   }
 
@@ -49,9 +55,10 @@ public final class Downloads implements Closeable {
   private volatile @Nullable Path directory;
 
   /**
-   * Creates nothing before the first download.
+   * Creates the download cache, without touching the disk yet.
    *
-   * @param place the directory for resumable copies; otherwise the parent of a temporary directory
+   * @param place the download directory in RESUMABLE mode; in other modes, the parent of a
+   *     temporary directory
    */
   public Downloads(Mode mode, Path place, Consumer<String> report) {
     this.mode = mode;
@@ -59,7 +66,7 @@ public final class Downloads implements Closeable {
     this.progress = new Progress(report);
   }
 
-  /** Verifies a base, and keeps it if it will be read again. */
+  /** Downloads and verifies a base snapshot. Keeps a local copy unless the mode is LATEST. */
   public void verify(Contents contents, String name, StoredFile base) throws IOException {
     if (mode != Mode.LATEST) {
       fetchBase(contents, name, base);
@@ -74,13 +81,19 @@ public final class Downloads implements Closeable {
                 .toList());
   }
 
-  /** Returns a copy of a base. The name identifies it within the process. */
+  /**
+   * Returns a local copy of a base snapshot. {@code name} is the local file name, which must be
+   * unique within the process.
+   */
   public Path fetchBase(Contents contents, String name, StoredFile base) throws IOException {
     StoredFile whole = StoredFile.stream(base.stem(), 0, base.bytes(), null);
     return fetch(contents, name, List.of(whole), 0, base.bytes());
   }
 
-  /** Returns one local copy of consecutive files, valid between the two offsets. */
+  /**
+   * Downloads consecutive stored files into one local file and returns its path. Only the bytes
+   * between the two offsets are guaranteed to be present.
+   */
   public Path fetch(Contents contents, String name, List<StoredFile> files, long from, long to)
       throws IOException {
     Path path = pathOf(name);
@@ -103,7 +116,8 @@ public final class Downloads implements Closeable {
                 download(contents.bucket(), part, range);
               }
               if (mode == Mode.RESUMABLE) {
-                // The restore has to fsync its base anyway. Here that overlaps other downloads.
+                // A restore must fsync its snapshot anyway. Doing it here overlaps the fsync with
+                // other downloads.
                 copy.force(false);
               }
               done.add(part.name());
@@ -125,7 +139,10 @@ public final class Downloads implements Closeable {
         megabytes -> "downloaded " + megabytes + " MB, up to " + bucket.addressOf(part.name()));
   }
 
-  /** Where one stored file is in a copy. A branch may use only its beginning. */
+  /**
+   * The region of a local copy that holds one stored file. The region is shorter than the stored
+   * file if the backup uses only a prefix.
+   */
   private record Range(FileChannel copy, long position, long length) implements Part.Sink {
     @Override
     public void write(ByteBuffer bytes, long filePosition) throws IOException {
@@ -166,7 +183,7 @@ public final class Downloads implements Closeable {
     return path;
   }
 
-  /** Deletes the copies. */
+  /** Deletes the downloaded files. */
   public void clear() throws IOException {
     Path parent = mode == Mode.RESUMABLE ? place : directory;
     if (parent != null && Files.exists(parent)) {
@@ -179,7 +196,10 @@ public final class Downloads implements Closeable {
     fetched.clear();
   }
 
-  /** A restore that is interrupted must not leave a dataset in the temporary directory. */
+  /**
+   * The shutdown hook: deletes the downloads, so that an interrupted restore leaves no dataset in
+   * the temporary directory.
+   */
   private void clearAtExit() {
     Path parent = directory;
     if (parent != null) {

@@ -2,7 +2,10 @@ package dev.millrace.tools.bucket;
 
 import java.io.IOException;
 
-/** A writer must stop instead of retrying, as when another one has taken over. */
+/**
+ * Signals that a backup writer must stop instead of retrying, for example because another writer
+ * has taken over.
+ */
 public final class FatalBackupException extends IOException {
   private static final long serialVersionUID = 1;
 

@@ -1,9 +1,10 @@
 package dev.millrace.tools.bucket;
 
 /**
- * Bounds the garbage that transfers leave (L7). Their arrays are too large for the young
- * generation, and the JVM would grow the old one to the heap's limit before it collects them. A
- * lower limit is no alternative, because a restore of large keys needs the space.
+ * Limits heap growth during uploads and downloads by triggering garbage collections (law L7).
+ * Transfer buffers are too large for the young generation. Without this class, the JVM would grow
+ * the old generation to the maximum heap size before collecting them. Lowering that maximum is not
+ * an option, because restoring large keys needs the space.
  *
  * <p>Thread-safe.
  */
@@ -14,7 +15,10 @@ final class HeapGrowth {
 
   private HeapGrowth() {}
 
-  /** Collects the garbage if the heap has grown by much since the last collection. */
+  /**
+   * Runs a garbage collection if heap usage has grown by more than {@link #GARBAGE_BYTES_MAX} since
+   * the last one.
+   */
   static synchronized void limit() {
     if (usedBytes() > liveBytes + GARBAGE_BYTES_MAX) {
       System.gc();

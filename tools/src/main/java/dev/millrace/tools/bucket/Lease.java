@@ -10,8 +10,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code lease} object, which makes a second process wait while the first is alive. It only
- * prevents repeated takeovers. Safety depends on the catalogs, so a wrong clock does no harm.
+ * The {@code lease} object in a bucket, which makes a second backup process wait while the first is
+ * alive. The lease only stops two processes from repeatedly taking over from each other. Safety
+ * comes from conditional writes of the catalog, so a wrong clock does no harm. The object's format
+ * is:
  *
  * <pre>
  *   HOLDER REVISION RENEWED-MILLIS TERM-MILLIS
@@ -26,9 +28,9 @@ public final class Lease {
   /** The result of an attempt to acquire the lease. */
   public enum Outcome {
     ACQUIRED,
-    /** It has not expired, but its holder may have crashed. */
+    /** The lease has not expired, but its holder may have crashed. */
     HELD,
-    /** Another process has written it since the previous attempt. */
+    /** Another process has written the lease since the previous attempt. */
     RENEWED
   }
 
@@ -48,7 +50,10 @@ public final class Lease {
     this.clock = clock;
   }
 
-  /** Acquires the lease if it has expired or has been unchanged for a full term. */
+  /**
+   * Acquires the lease if it has expired, or if this process has seen no renewal for a whole lease
+   * duration.
+   */
   public Outcome tryAcquire() throws IOException {
     ObjectStore.Content found = bucket.find(NAME);
     String before = version;
@@ -70,7 +75,7 @@ public final class Lease {
     return write(term);
   }
 
-  /** Extends it; throws {@link FatalBackupException} if another process has it. */
+  /** Renews the lease; throws {@link FatalBackupException} if another process holds it. */
   public void renew() throws IOException {
     if (write(term)) {
       return;

@@ -18,20 +18,22 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * One immutable object: a range of a {@link StoredFile} in zstd's seekable format. Its metadata
- * frame is a {@link BackupIndex} with the checksum of the range and any time marks. The index's
- * header has the hash of the object's name, so that no other object passes for this one.
+ * One immutable bucket object, which holds a byte range of a {@link StoredFile} in zstd's seekable
+ * format. The metadata frame is a {@link BackupIndex} with the range's checksum and any timestamps.
+ * The index also holds a hash of the object's name, so that swapped objects are detected.
  *
- * @param position of its first byte in the file
- * @param length before compression
+ * @param position the position of the range in the file
+ * @param length the uncompressed length
  */
 record Part(String name, long position, int length) {
-  /** Small enough to hold several in memory, which makes multipart uploads unnecessary. */
+  /**
+   * The maximum size of a part. Several parts fit in memory, so multipart uploads are unnecessary.
+   */
   static final int BYTES_MAX = 8 << 20;
 
   private static final int END_BYTES = 16 << 10;
 
-  /** Takes decompressed bytes, which are valid during the call. */
+  /** Receives decompressed bytes. The buffer is valid only during the call. */
   @FunctionalInterface
   interface Sink {
     void write(ByteBuffer bytes, long filePosition) throws IOException;
@@ -41,11 +43,12 @@ record Part(String name, long position, int length) {
     return new Part(stem + "." + position / BYTES_MAX + ".zst", position, (int) length);
   }
 
-  /** Uploads its range of the file, and returns the object's size. */
+  /** Uploads this part's range of the file, and returns the object's size. */
   long upload(Bucket bucket, ByteSource file, List<TimeMark> marks) throws IOException {
     HeapGrowth.limit();
     byte[] object = encode(file, marks);
-    // No condition: only this writer uses the name, and a retry writes the same bytes.
+    // An unconditional PUT is safe: only this writer uses the name, and a retry writes the same
+    // bytes.
     bucket.store().put(bucket.prefix() + name, object, ObjectStore.Condition.NONE);
     return object.length;
   }
@@ -67,7 +70,7 @@ record Part(String name, long position, int length) {
     }
   }
 
-  /** Passes on its range of the file, and returns the checksum. */
+  /** Copies this part's range of the file to the sink, and returns the checksum. */
   Checksum copy(ByteSource file, Sink sink) throws IOException {
     CRC32C crc = new CRC32C();
     ByteBuffer piece = ByteBuffer.allocate(Math.min(length, SeekTable.FRAME_BYTES));
@@ -104,7 +107,7 @@ record Part(String name, long position, int length) {
     }
   }
 
-  /** Fetches only its index, as a rule in one request. */
+  /** Downloads only this part's index, usually in one request. */
   BackupIndex index(Bucket bucket, long objectBytes) throws IOException {
     String address = bucket.addressOf(name);
     long endStart = Math.max(0, objectBytes - END_BYTES);
@@ -125,7 +128,10 @@ record Part(String name, long position, int length) {
     }
   }
 
-  /** A part is read only if it was listed, so a missing one has been deleted since. */
+  /**
+   * Adds a hint about pruning to a not-found error. Only listed objects are read, so a missing
+   * object was deleted after the listing.
+   */
   private static StoreException explained(StoreException failure) {
     return failure.kind() == StoreException.Kind.MISSING
         ? new StoreException(

@@ -16,7 +16,7 @@ public final class Progress {
     this.report = report;
   }
 
-  /** Counts bytes. The line is made from the total in MB. */
+  /** Adds to the byte count. If a report is due, {@code line} formats it from the total in MB. */
   public synchronized void add(long count, LongFunction<String> line) {
     reportedNanos = bytes == 0 ? System.nanoTime() : reportedNanos;
     bytes += count;

@@ -8,10 +8,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A branch in the {@link Catalog}. It has at least one base and one ID. Its stream begins at the
- * first base, has no gap (L2), and has a file boundary at every base.
+ * The {@link Catalog} entry of a branch, which is one unbroken backup history. A branch has at
+ * least one base snapshot and one replication ID. Its replication stream begins at the first
+ * snapshot, has no gap (law L2), and has a file boundary at every snapshot.
  *
- * @param ownFrom the offset before which it duplicates an earlier branch
+ * @param ownFrom the offset before which the stream duplicates an earlier branch
  * @param ids the replication IDs, keyed by the offset at which each took effect
  */
 public record StoredBranch(
@@ -21,18 +22,18 @@ public record StoredBranch(
     List<StoredFile> bases,
     List<StoredFile> stream) {
 
-  /** A branch that has only its base. */
+  /** Creates a backup history with one base snapshot and no stream yet. */
   public static StoredBranch of(long identity, long ownFrom, ReplicationId id, StoredFile base) {
     return new StoredBranch(
         identity, ownFrom, new TreeMap<>(Map.of(base.start(), id)), List.of(base), List.of());
   }
 
-  /** Where its stream ends. */
+  /** Returns the end offset of the stored replication stream. */
   public long end() {
     return stream.isEmpty() ? bases.getFirst().start() : stream.getLast().end();
   }
 
-  /** Its bases, and then its stream. */
+  /** Returns all files: first the base snapshots, then the stream files. */
   public Stream<StoredFile> files() {
     return Stream.concat(bases.stream(), stream.stream());
   }
@@ -44,7 +45,7 @@ public record StoredBranch(
     return new StoredBranch(identity, ownFrom, all, bases, stream);
   }
 
-  /** Returns a copy with a newer base added. */
+  /** Returns a copy with one more base snapshot at the end. */
   public StoredBranch withBase(StoredFile base) {
     return new StoredBranch(
         identity, ownFrom, ids, Stream.concat(bases.stream(), Stream.of(base)).toList(), stream);
@@ -55,7 +56,7 @@ public record StoredBranch(
         identity, ownFrom, ids, bases, Stream.concat(stream.stream(), files.stream()).toList());
   }
 
-  /** Returns a copy that starts at the second base. */
+  /** Returns a copy that starts at the second-oldest base snapshot. */
   public StoredBranch withoutOldestBase() {
     long start = bases.get(1).start();
     return new StoredBranch(
@@ -67,8 +68,8 @@ public record StoredBranch(
   }
 
   /**
-   * A new branch that shares a base and the stream from there up to the divergence point. The times
-   * of that stream stay with this branch.
+   * Creates a new backup history that shares this one's files, from the snapshot at {@code
+   * baseOffset} to the divergence point. The shared stream's timestamps are not copied.
    */
   public StoredBranch fork(long newIdentity, long baseOffset, long divergence, ReplicationId id) {
     StoredFile base =

@@ -11,13 +11,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base, a segment or a tail, stored as one or more {@link Part}s. Branches can share one.
+ * A base snapshot, a segment, or a tail (an incremental upload of the open segment), stored as one
+ * or more {@link Part}s. Several backup histories can share a file.
  *
- * @param stem what the names of its objects begin with
- * @param start the replication offset of a base, or of the first byte
- * @param end where the branch stops using it; for a base, its offset
- * @param bytes its length before compression
- * @param times the marks in its first part; for a base, when it was taken
+ * @param stem the common prefix of the file's object names
+ * @param start the replication offset of the snapshot, or of the first stream byte
+ * @param end the offset up to which this history uses the file; for a snapshot, the same as start
+ * @param bytes the uncompressed length
+ * @param times the span of the timestamps in the first part; for a snapshot, when it was taken
  */
 public record StoredFile(String stem, long start, long end, long bytes, @Nullable TimeSpan times) {
   private static final String MARK = "(\\d{1,18})([mr])(-?\\d{1,18})";
@@ -29,7 +30,10 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
 
   /** The fields encoded in a data object's name. */
   record ObjectName(String stem, long generation) {
-    /** Empty for any other object, which a backup never touches. */
+    /**
+     * Parses a data object's name. Returns empty for any other name; the backup leaves such objects
+     * alone.
+     */
     static Optional<ObjectName> parse(String name) {
       Matcher parts = OBJECT.matcher(name);
       return parts.matches()
@@ -42,7 +46,10 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
     return new StoredFile(stem, start, end, end - start, times);
   }
 
-  /** Creates a tail. Its name encodes all its metadata, so a listing is enough to describe it. */
+  /**
+   * Describes an incremental upload (a tail object). The name encodes all metadata, so readers need
+   * only a bucket listing.
+   */
   static StoredFile tail(String prefix, int index, long start, long end, @Nullable TimeSpan times) {
     return stream(prefix + index + "-" + start + "-" + end + "-" + text(times), start, end, times);
   }
@@ -59,7 +66,10 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
         parseTimes(tail.group(4)));
   }
 
-  /** Its place among the tails of its segment; 0 if it is not a tail. */
+  /**
+   * Returns this file's index among the incremental uploads of its segment, or 0 for any other kind
+   * of file.
+   */
   public int tailIndex() {
     Matcher tail = TAIL.matcher(stem);
     return tail.matches() ? Integer.parseInt(tail.group(1)) : 0;
@@ -70,7 +80,7 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
     return stem + ".";
   }
 
-  /** The file's parts. There is always at least one, because an empty file can have time marks. */
+  /** Returns the file's parts. Even an empty file has one part, because it can carry timestamps. */
   List<Part> parts() {
     List<Part> parts = new ArrayList<>();
     for (long at = 0; at == 0 || at < bytes; at += Part.BYTES_MAX) {
@@ -79,12 +89,12 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
     return parts;
   }
 
-  /** The first of its objects that a listing lacks. */
+  /** Returns the name of this file's first object that is missing from the listing. */
   Optional<String> missingIn(Map<String, Long> objects) {
     return parts().stream().map(Part::name).filter(name -> !objects.containsKey(name)).findFirst();
   }
 
-  /** Its fields in the catalog. */
+  /** Formats this file's line in the catalog. */
   String line() {
     return stem + " " + start + " " + end + " " + bytes + " " + text(times);
   }

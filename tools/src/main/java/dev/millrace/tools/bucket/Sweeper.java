@@ -16,9 +16,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the orphans of earlier generations, and objects that have been in the catalog's trash for
- * a grace period, which lets running restores finish. This is safe even for a replaced writer,
- * because no later catalog references a dropped object.
+ * Deletes obsolete objects from a bucket: orphans left by earlier writers, and objects on the
+ * catalog's trash list. Trash is deleted only after a grace period, so that running restores can
+ * finish. Deleting is safe even after another writer has taken over, because no later catalog
+ * references a dropped object.
  *
  * <p>Owned by: the thread that owns the {@link CatalogWriter}.
  */

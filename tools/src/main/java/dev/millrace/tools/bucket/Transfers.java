@@ -8,8 +8,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Runs a few requests at a time. All shards of a process share one, which bounds the memory that
- * objects take (L7). Thread-safe.
+ * Runs bucket requests with limited parallelism. All shards of a process share one instance, which
+ * bounds the memory used by objects in transit (law L7). Thread-safe.
  */
 public final class Transfers {
   private static final int PARALLEL = 4;
@@ -24,17 +24,23 @@ public final class Transfers {
   private final Executor threads;
   private final Semaphore slots = new Semaphore(PARALLEL, true);
 
-  /** Runs each task by this executor, which must not queue or reject it. */
+  /**
+   * Creates an instance that runs tasks on {@code threads}. That executor must never queue or
+   * reject a task.
+   */
   public Transfers(Executor threads) {
     this.threads = threads;
   }
 
-  /** Runs each task on a thread of its own. */
+  /** Creates an instance that starts a new thread for each task. */
   public static Transfers inParallel() {
     return new Transfers(task -> Thread.ofPlatform().name("transfer").daemon().start(task));
   }
 
-  /** Runs all tasks, or stops at a failure. A single task does not wait for a slot. */
+  /**
+   * Runs all tasks, stopping at the first failure. A lone task runs on the calling thread, outside
+   * the parallelism limit.
+   */
   void runAll(List<Task> tasks) throws IOException {
     if (tasks.size() == 1) {
       tasks.getFirst().run();
@@ -53,7 +59,10 @@ public final class Transfers {
     private final Phaser running = new Phaser(1);
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
 
-    /** Waits for a slot, and throws if an earlier task has failed. */
+    /**
+     * Starts the task as soon as the parallelism limit allows. Throws if an earlier task has
+     * failed.
+     */
     void start(Task task) throws IOException {
       throwFailure();
       slots.acquireUninterruptibly();

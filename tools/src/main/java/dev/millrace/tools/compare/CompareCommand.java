@@ -67,7 +67,8 @@ public final class CompareCommand implements Callable<Integer> {
         return compareWithStock(new StockComparison(first, second).compare());
       }
       Pair all = ask(first, second, "PARTS");
-      // The part digests also cover expiry times and stream groups, which the overall digest omits.
+      // Compare the per-partition digests too. They cover expiry times and consumer groups, which
+      // the overall digest omits.
       if (all.one.digest().equals(all.other.digest())
           && all.one.parts().equals(all.other.parts())) {
         out.printf(
@@ -124,8 +125,9 @@ public final class CompareCommand implements Callable<Integer> {
   private record Pair(DatasetDigest one, DatasetDigest other) {}
 
   /**
-   * Requests both digests at the same offset. Under writes the offset must be slightly ahead of
-   * both servers, so the lead grows each time one has already passed it.
+   * Requests the digests of both servers at the same offset. Under write load, that offset must be
+   * slightly ahead of both servers. If a server has already passed the offset, the next attempt
+   * aims further ahead.
    */
   private static Pair ask(RespConnection one, RespConnection other, String... detail)
       throws IOException, InterruptedException {

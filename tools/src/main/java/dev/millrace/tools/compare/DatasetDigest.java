@@ -10,8 +10,8 @@ import java.util.TreeMap;
  *
  * @param offset the replication offset of the digest
  * @param digest the digest of the whole dataset
- * @param parts digests by part, if requested
- * @param keys digests by database and key for one part, if requested
+ * @param parts the digest of each keyspace partition, if requested
+ * @param keys the digest of each key in one partition, if requested
  */
 record DatasetDigest(
     long offset, long keyCount, String digest, Map<Long, String> parts, Map<Key, String> keys) {

@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares two servers, at least one of which is stock. DEBUG DIGEST covers only the current
- * dataset, so this retries until both are at the same offset before and after the digests.
+ * Compares two servers, at least one of which is a stock Redis or Valkey. DEBUG DIGEST cannot
+ * target an offset. The comparison therefore retries until both servers stay at the same offset
+ * while the digests are taken.
  */
 final class StockComparison {
   private static final int ATTEMPTS = 20;

@@ -53,7 +53,7 @@ final class ClusterDemo {
     this.calmSeconds = calmSeconds;
   }
 
-  /** The disk space for all nodes' AOFs, counting migrated data twice. */
+  /** Returns the disk space needed for all nodes' AOFs, counting migrated data twice. */
   static long diskBytes(long datasetBytes) {
     return 5 * datasetBytes + SPARE_BYTES;
   }

@@ -63,7 +63,10 @@ final class Demo {
       return Math.max(1, datasetBytes / Writes.VALUE_BYTES);
     }
 
-    /** The disk space for the AOF, its base and the replica's RDB, plus a margin. */
+    /**
+     * Returns the disk space needed for the AOF, its base snapshot and the replica's RDB, plus a
+     * margin.
+     */
     long diskBytes() {
       return 4 * datasetBytes + 2 * missedBytes + SPARE_BYTES;
     }
@@ -355,7 +358,8 @@ final class Demo {
       load.recordInto(calm);
       long calmEnd = System.nanoTime() + TimeUnit.SECONDS.toNanos(sizes.calmSeconds());
       while (System.nanoTime() < calmEnd) {
-        // Poll here too, so that both measurements include the polling overhead.
+        // Poll INFO during the baseline too, so that both latency measurements include the polling
+        // overhead.
         toMaster.info("replication");
         TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS);
       }
@@ -421,7 +425,10 @@ final class Demo {
     }
   }
 
-  /** A stock replica does not know the age of its data, so its master's figure stands in. */
+  /**
+   * Formats the age of the replica's data. A stock replica does not report an age, so the lag
+   * reported by the master is used instead.
+   */
   private static String age(InfoText master, InfoText replica) {
     String own = replica.text("master_data_age_ms");
     if (own.matches("\\d+")) {

@@ -15,7 +15,8 @@ import picocli.CommandLine.ParameterException;
 
 /**
  * {@code millrace demo}. Exits with 0 if the replica caught up from the AOF without a full sync and
- * has an equal dataset; otherwise, or if the given redis-server is unusable, with 1.
+ * its dataset equals the master's. Otherwise exits with 1, including when the given redis-server is
+ * unusable.
  */
 @Command(
     name = "demo",

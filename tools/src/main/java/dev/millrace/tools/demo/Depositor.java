@@ -75,7 +75,7 @@ final class Depositor {
     return lost;
   }
 
-  /** Stops after the deposit under way. */
+  /** Stops the client after its current deposit. */
   void end() throws InterruptedException {
     stopping = true;
     // The thread may be waiting for a node that never recovers.

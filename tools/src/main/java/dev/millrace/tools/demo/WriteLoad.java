@@ -76,7 +76,7 @@ final class WriteLoad implements AutoCloseable {
     }
   }
 
-  /** Stops after the write under way. */
+  /** Stops the load after the current write. */
   @Override
   public void close() throws IOException {
     stopping = true;

@@ -6,8 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.random.RandomGenerator;
 
 /**
- * SET commands with keys of 16 bytes and values of {@value #VALUE_BYTES} bytes. The values are
- * random letters, which the RDB's compression cannot shrink, or JSON to show a compressed link.
+ * Generates SET commands with 16-byte keys and {@value #VALUE_BYTES}-byte values. By default the
+ * values are random letters, which RDB compression cannot shrink. The compression demo uses JSON
+ * values.
  *
  * <p>Owned by: one thread.
  */
@@ -56,7 +57,7 @@ final class Writes {
     return head.length + VALUE_BYTES + 2;
   }
 
-  /** Adds {@code SET key:<number> <random value>} to what the connection will send. */
+  /** Buffers {@code SET key:<number> <random value>} on the connection. */
   void set(RespConnection to, long number) throws IOException {
     long left = number;
     for (int i = keyEnd - 1; i >= keyEnd - KEY_DIGITS; i--) {

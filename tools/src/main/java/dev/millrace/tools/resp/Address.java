@@ -70,16 +70,17 @@ public record Address(String host, int port, boolean tls, String user, String pa
   }
 
   /**
-   * Another server of the same deployment, with the same login.
+   * Returns the address of another server, with this address's credentials and TLS setting.
    *
-   * @param hostAndPort as a cluster node or a Sentinel names it; an empty host means this one
+   * @param hostAndPort as reported by a cluster node or a Sentinel; an empty host means this
+   *     address's host
    */
   public Address peer(String hostAndPort) throws IOException {
     Address other = parse(hostAndPort.startsWith(":") ? host + hostAndPort : hostAndPort);
     return new Address(other.host, other.port, tls, user, password);
   }
 
-  /** Without the password, so that it can be printed. */
+  /** Returns HOST:PORT without the password, so that it is safe to print. */
   @Override
   public String toString() {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;

@@ -23,7 +23,7 @@ public final class InfoText {
     return fields.getOrDefault(field, "");
   }
 
-  /** A field that is a number. */
+  /** Returns a field's value as a number. */
   public long number(String field) throws IOException {
     String text = text(field);
     try {

@@ -117,7 +117,8 @@ public final class Login {
         server.ask("AUTH", secret);
       }
     } catch (ErrorReply e) {
-      // A server without a password, as is common for Sentinels, also rejects AUTH.
+      // Do not fail yet: a server without a password, such as a typical Sentinel, also rejects
+      // AUTH.
       refusal = e;
     }
     try {

@@ -84,7 +84,10 @@ public final class RespConnection implements AutoCloseable {
     return value() instanceof List<?> items ? items : List.of();
   }
 
-  /** Whether the server is a Sentinel or a voter: one that names masters and holds no data. */
+  /**
+   * Whether the server is a Sentinel or a voter, both of which answer SENTINEL MASTERS and hold no
+   * data.
+   */
   public boolean isSentinel() throws IOException {
     try {
       send("SENTINEL", "MASTERS");
@@ -99,7 +102,7 @@ public final class RespConnection implements AutoCloseable {
     Objects.requireNonNull(socket).setSoTimeout(millis);
   }
 
-  /** Reads unframed bytes, as replication sends them; returns 0 when the read timeout passes. */
+  /** Reads raw bytes, such as a replication stream. Returns 0 on a read timeout. */
   public int read(byte[] into, int offset, int length) throws IOException {
     try {
       return client.replies().read(into, offset, length);
@@ -108,12 +111,12 @@ public final class RespConnection implements AutoCloseable {
     }
   }
 
-  /** For commands that are written piece by piece. */
+  /** Returns the low-level writer, for building a command piece by piece. */
   public RequestWriter requests() {
     return client.requests();
   }
 
-  /** Asks {@code INFO} of one section. */
+  /** Fetches one section of {@code INFO}. */
   public InfoText info(String section) throws IOException {
     return fields("INFO", section);
   }
@@ -186,7 +189,7 @@ public final class RespConnection implements AutoCloseable {
     return values;
   }
 
-  /** Reads the reply of a write that must have succeeded. */
+  /** Reads the reply to a write, and throws unless it is OK. */
   public void expectOk() throws IOException {
     String reply = reply();
     if (!reply.equals("OK")) {

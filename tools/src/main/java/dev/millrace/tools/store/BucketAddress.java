@@ -19,12 +19,12 @@ public record BucketAddress(String bucket, String prefix) {
   private static final Pattern BUCKET = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{1,254}");
 
   /**
-   * Parses what a user typed where a directory or a bucket is accepted. Errors do not quote it,
-   * because it may contain a secret.
+   * Parses a command-line argument that may be a directory or a bucket. Error messages do not quote
+   * the argument, because it may contain a secret.
    *
-   * @return empty if it is a local path
-   * @throws IOException if it is a URL, but not a bucket's, so that no directory {@code https:} is
-   *     created
+   * @return empty for a local path
+   * @throws IOException for a URL that is not a bucket address, which would otherwise create a
+   *     directory such as {@code https:}
    */
   public static Optional<BucketAddress> parse(String text) throws IOException {
     Matcher url = URL.matcher(text);

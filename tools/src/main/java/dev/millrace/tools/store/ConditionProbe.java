@@ -7,8 +7,9 @@ import dev.millrace.tools.store.StoreException.Kind;
 import java.util.UUID;
 
 /**
- * Checks that a store enforces conditional writes, on which the fencing of writers rests. Some
- * accept the headers and ignore them. It also uses every permission that a writer needs.
+ * Checks that an object store enforces conditional writes, which are needed to fence old writers.
+ * Some stores accept the headers but ignore them. The check also exercises every permission that a
+ * writer needs.
  */
 public final class ConditionProbe {
   private ConditionProbe() {}

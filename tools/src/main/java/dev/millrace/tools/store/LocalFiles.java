@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Helpers for the local directories of backups and restores. Safe while the JVM shuts down. */
+/** Helpers for the local directories of backups and restores. Safe to call from a shutdown hook. */
 public final class LocalFiles {
   private LocalFiles() {}
 
@@ -23,7 +23,7 @@ public final class LocalFiles {
     }
   }
 
-  /** Adds the directory to the failure of a write to a full disk, for which Java names no path. */
+  /** Adds the directory's path to a disk-full error, because Java's message has no path. */
   public static IOException naming(Path directory, IOException failure) {
     String reason = String.valueOf(failure.getMessage());
     if (!reason.matches("No space left on device|(Disk quota|Quota) exceeded")) {

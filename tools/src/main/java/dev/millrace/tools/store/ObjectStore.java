@@ -18,8 +18,8 @@ public interface ObjectStore extends AutoCloseable {
   Content get(String name) throws StoreException;
 
   /**
-   * Reads up to {@code length} bytes, at least 1. It returns fewer, or none, only where the object
-   * ends.
+   * Reads a byte range of an object. {@code length} must be at least 1. Returns fewer bytes, or
+   * none, only at the end of the object.
    */
   Content get(String name, long position, int length) throws StoreException;
 
@@ -33,10 +33,10 @@ public interface ObjectStore extends AutoCloseable {
   void delete(String name) throws StoreException;
 
   /**
-   * Sends ETags in conditions without their quotes from now on, as Ceph RGW and DigitalOcean Spaces
+   * Switches to unquoted ETags in conditional requests, as Ceph RGW and DigitalOcean Spaces
    * require.
    *
-   * @return false if that changes nothing
+   * @return false if the call had no effect
    */
   default boolean unquoteVersions() {
     return false;
@@ -54,7 +54,7 @@ public interface ObjectStore extends AutoCloseable {
    * @param bytes the object, or the range of it
    * @param version the whole object's version (ETag). Equal contents may have equal versions
    */
-  @SuppressWarnings("ArrayRecordComponent") // Too large to copy, and never compared.
+  @SuppressWarnings("ArrayRecordComponent") // The array is too large to copy, and never compared.
   record Content(byte[] bytes, String version) {}
 
   /**

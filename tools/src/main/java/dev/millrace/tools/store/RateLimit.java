@@ -7,7 +7,8 @@ import java.time.Duration;
  */
 final class RateLimit {
   /**
-   * Smaller transfers count, but do not wait: a lease must not queue behind the parts of a base.
+   * Transfers up to this size count towards the rate but never wait, so that a lease renewal is not
+   * delayed by a snapshot upload.
    */
   private static final int URGENT_BYTES_MAX = 16 << 10;
 

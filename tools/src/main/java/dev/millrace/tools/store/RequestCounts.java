@@ -24,7 +24,7 @@ public final class RequestCounts {
     return lastUploadMillis;
   }
 
-  /** All requests of this kind. */
+  /** Returns the number of requests sent for this operation. */
   public synchronized long sent(Operation operation) {
     return sent.getOrDefault(operation, 0L);
   }

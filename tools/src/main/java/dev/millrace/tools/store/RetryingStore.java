@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Adds retries, a rate limit and counters to a store.
  *
- * <p>A conditional write whose reply was lost fails its own condition when it is repeated, here or
- * by the caller. It counts as successful if the object has exactly the bytes that were sent. So two
- * writers that compete for an object must never send equal bytes.
+ * <p>If a conditional write succeeds but its reply is lost, any retry fails the precondition. The
+ * write is therefore treated as successful if the object holds exactly the bytes that were sent. As
+ * a consequence, competing writers must never send identical bytes.
  *
  * <p>Thread-safe.
  */
@@ -38,10 +38,10 @@ public final class RetryingStore implements ObjectStore {
   private volatile boolean hasReplied;
 
   /**
-   * Wraps a store without a rate limit.
+   * Wraps a store, with no rate limit.
    *
-   * @param patience how long after its first failure a call is still retried. Until the store has
-   *     replied it is at most three seconds, because the address is probably wrong
+   * @param patience how long to keep retrying after a call's first failure. Capped at three seconds
+   *     if the store has never replied, because the address is then probably wrong
    */
   public RetryingStore(ObjectStore store, Duration patience) {
     this(store, patience, new RateLimit(Long.MAX_VALUE), new RequestCounts());
@@ -114,7 +114,8 @@ public final class RetryingStore implements ObjectStore {
   }
 
   /**
-   * Some stores close the connection instead of replying 412, so any failure is settled by a read.
+   * Reads the object to find out whether a failed conditional write took effect. Connection errors
+   * need this too, because some stores disconnect instead of replying 412.
    */
   private String outcomeOf(String name, byte[] bytes, Condition condition, StoreException failure)
       throws StoreException {
@@ -176,8 +177,8 @@ public final class RetryingStore implements ObjectStore {
       try {
         return request.send();
       } catch (StoreException failure) {
-        // If other transfers succeed meanwhile, the store is only throttling, so restart the retry
-        // window.
+        // If other transfers have succeeded meanwhile, the store is only throttling, so restart the
+        // retry timeout.
         if (transfersSeen != bulkTransfers.get() && failures < FAILURES_MAX) {
           transfersSeen = bulkTransfers.get();
           firstFailureNanos = System.nanoTime();
@@ -194,7 +195,10 @@ public final class RetryingStore implements ObjectStore {
     }
   }
 
-  /** Exponential, with jitter so that the shards of a cluster do not retry in step. */
+  /**
+   * Returns an exponential backoff, with jitter so that the shards of a cluster do not all retry at
+   * once.
+   */
   static Duration backoff(int earlierFailures) {
     long millis = Math.min(BACKOFF_MILLIS_MAX, BACKOFF_MILLIS_MIN << Math.min(earlierFailures, 16));
     return Duration.ofMillis(ThreadLocalRandom.current().nextLong(millis / 2, millis + 1));

@@ -47,7 +47,7 @@ public final class StoreException extends IOException {
     return isReply;
   }
 
-  /** What the caller can do about it. */
+  /** Returns the kind of failure, which tells the caller whether to retry. */
   public Kind kind() {
     return kind;
   }

@@ -38,13 +38,14 @@ public final class StoreOptions {
         counts);
   }
 
-  /** The requests of all stores that were opened here. */
+  /** Returns the request counters shared by all stores opened with these options. */
   public RequestCounts counts() {
     return counts;
   }
 
   /**
-   * Reads a rate with the units of redis.conf. A unit is required, because {@code 20} is a mistake.
+   * Parses a rate with the units of redis.conf. A unit is required, because a bare {@code 20} is
+   * hardly meant as 20 bytes per second.
    */
   static final class RateText implements ITypeConverter<Long> {
     private static final Pattern RATE = Pattern.compile("([1-9]\\d{0,8})([kmg])(b?)(?:/s)?");

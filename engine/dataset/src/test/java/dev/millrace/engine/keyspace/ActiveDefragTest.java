@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** When active defragmentation runs, and how much time it takes. */
+/** Tests when active defragmentation runs, and how much CPU time it uses. */
 class ActiveDefragTest {
   private static final long MB = 1 << 20;
   private static final int KEYS = 5_000;

@@ -27,7 +27,10 @@ class EvictionTest {
     fixture.close();
   }
 
-  /** Evicts a tenth of the keys and returns the average of the numbers in their names. */
+  /**
+   * Evicts a tenth of the keys, which are named k0 to k999, and returns the average number of the
+   * evicted keys.
+   */
   private double averageEvicted() {
     for (int i = 0; i < KEYS / 10; i++) {
       assertThat(fixture.keyspace.evictOne()).isPositive();
@@ -46,7 +49,7 @@ class EvictionTest {
       fixture.set(i % 2, "k" + i, "v");
       fixture.clock.millis += 1000;
     }
-    // Random choice would average 500, perfect choice 50.
+    // The average evicted key number would be 500 with random eviction, and 50 with exact LRU.
     assertThat(averageEvicted()).isLessThan(150);
     fixture.checkTables("after eviction");
   }
@@ -123,7 +126,8 @@ class EvictionTest {
         fixture.set(i % 3, "k" + i, "v".repeat(i));
       }
       assertThat(fixture.keyspace.evictOne()).isPositive();
-      // The pool is now full of candidates; checked memory fails the test if one of them is read.
+      // Delete keys that are in the eviction pool. The memory checker fails the test if eviction
+      // reads a freed entry.
       for (int i = 0; i < 40; i += 2) {
         fixture.delete(i % 3, "k" + i);
       }
@@ -157,7 +161,7 @@ class EvictionTest {
       fixture.get(0, "k");
     }
     int frequency = inspection.frequency(entry);
-    // Redis documents 18 for a thousand hits with factor 10.
+    // Redis documents an LFU counter of 18 after 1,000 hits with lfu-log-factor 10.
     assertThat(frequency).isBetween(12, 26);
     fixture.peek(0, "k");
     assertThat(inspection.frequency(entry)).isEqualTo(frequency);

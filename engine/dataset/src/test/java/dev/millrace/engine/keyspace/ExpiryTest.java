@@ -162,7 +162,7 @@ class ExpiryTest {
 
   @Test
   void activeExpiryShouldUseLessCpuWhileClientsAreBusy() {
-    // Simulated costs: 10 µs to sample about 20 keys, 150 µs for a round of client commands.
+    // Simulated costs: 10 µs to sample about 20 keys, and 150 µs for a batch of client commands.
     fixture.clock.nanosPerLook = 10_000;
     for (boolean busy : new boolean[] {true, false}) {
       for (int i = 0; i < 6_000; i++) {
@@ -220,7 +220,8 @@ class ExpiryTest {
 
   @Test
   void shouldNotReturnExpiredKeysFromScanOrRandomKey() {
-    // Add as many persistent keys, so that the table does not shrink and cause scan duplicates.
+    // Add one persistent key per expiring key. Otherwise the table would shrink, and the scan could
+    // return duplicates.
     List<String> there = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       fixture.set(0, "gone" + i, "v", fixture.clock.millis);

@@ -21,7 +21,10 @@ final class KeyspaceFixture implements AutoCloseable {
   /** An entry's string value and expiry time. */
   record Content(String value, long expireAt) {}
 
-  /** A clock whose milliseconds are set by the test; its nanoseconds advance on every read. */
+  /**
+   * A test clock. The test sets the wall-clock time, and the nanosecond timer advances on every
+   * read.
+   */
   static final class ManualClock implements KeyspaceClock {
     long millis = 1_700_000_000_000L;
     long nanosPerLook = 1;
@@ -183,7 +186,7 @@ final class KeyspaceFixture implements AutoCloseable {
     return new Content(value, Entry.expireAt(entry));
   }
 
-  /** Everything in the tables of a database, expired entries included. */
+  /** Returns all entries of a database, including expired ones. */
   Map<String, Content> physical(int db) {
     Map<String, Content> all = new HashMap<>();
     long cursor = 0;

@@ -58,12 +58,12 @@ class KeyspaceModelTest {
 
     String anyKey() {
       int n = random.nextInt(keys);
-      // Some keys are long, and some overflow the header's length field.
+      // Include long keys, some too long for the length field in the entry header.
       return n % 97 == 0
           ? "k".repeat(255 + n % 3) + n
           : n % 31 == 0
               ? "key:" + n + "#".repeat(80)
-              // Half of the rest share six hash slots.
+              // Half of the short keys use hash tags, so they share six hash slots.
               : n % 2 == 0 ? "{" + n % 12 + "}:" + n : "key:" + n;
     }
 

@@ -204,7 +204,7 @@ class SlotsTest {
     for (int i = 0; i < 200 * 200; i++) {
       draws.merge(KeyspaceFixture.key(fixture.db(0).iteration().randomKey()), 1, Integer::sum);
     }
-    // Five standard deviations around 200.
+    // Each key should be picked 200 times. Allow five standard deviations.
     assertThat(draws.values()).allMatch(times -> times > 130 && times < 270);
   }
 

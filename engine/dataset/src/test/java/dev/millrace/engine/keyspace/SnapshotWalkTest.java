@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that a snapshot walk emits the dataset as of its start, despite later changes. */
+/**
+ * Tests that a snapshot captures the dataset as it was when the snapshot began, despite later
+ * changes.
+ */
 @ParameterizedClass
 @EnumSource(Form.class)
 class SnapshotWalkTest {
@@ -210,7 +213,7 @@ class SnapshotWalkTest {
     fixture.clock.nanosPerLook = 100;
     SnapshotWalk walk = startSnapshot();
     assertThat(walk.advance(Integer.MAX_VALUE, 50)).isTrue();
-    // With per-slot tables, all buckets of a step may be empty.
+    // In cluster mode each slot has its own table, so one step may visit only empty buckets.
     long least = fixture.form == Form.WHOLE ? 16 : 0;
     assertThat(walk.emittedEntries()).as("one step of buckets").isBetween(least, 300L);
     finish(walk);

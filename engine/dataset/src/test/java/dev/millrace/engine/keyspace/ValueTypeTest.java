@@ -17,7 +17,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ValueTypeTest {
   private static final int NODE_BYTES = 16;
 
-  /** A chain of nodes outside the entry: address of the first (8 bytes) and count (8 bytes). */
+  /**
+   * A test value type: a linked list. The entry holds only the first node's address (8 bytes) and
+   * the node count (8 bytes).
+   */
   private static final class Chain implements ValueType {
     private final SlabAllocator memory;
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** When WATCH makes EXEC fail. */
+/** Tests which changes to a watched key make EXEC fail. */
 @ParameterizedClass
 @EnumSource(Form.class)
 class WatchesTest {

@@ -96,7 +96,7 @@ class KeyspaceExchangeTest {
     assertThat(served.keyspace.lazyFree().isIdle()).isTrue();
     incoming.memory.abandon();
     incoming.types.close();
-    // From here on, the served keyspace is the sole owner of the incoming memory.
+    // After the swap, "served" alone owns the memory that "incoming" allocated.
     for (int i = 0; i < 3000; i++) {
       served.set(i % 2, "new:" + i, "y".repeat(i % 300));
       served.set(3, "more:" + i, "z");

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Ziplists and zipmaps, as Redis wrote them before it had listpacks. */
+/** Tests reading ziplists and zipmaps, the encodings that Redis used before listpacks. */
 class OldCollectionsTest {
   private static final long SEED = 95;
 

@@ -11,7 +11,10 @@ public final class RecordedValue implements ValueSink, ValueSource, AutoCloseabl
   public int type = -1;
   boolean untrusted = true;
 
-  /** Each part is a {@code Long} (length), a byte array (string or raw) or an {@code Eight}. */
+  /**
+   * The recorded RDB fields: a {@code Long} for a length, a byte array for a string or raw bytes,
+   * and an {@code Eight} for a 64-bit value.
+   */
   public final List<Object> parts = new ArrayList<>();
 
   private record Eight(long bits) {}
@@ -20,7 +23,7 @@ public final class RecordedValue implements ValueSink, ValueSource, AutoCloseabl
   private Region region = new Region(4096);
   private int bytes;
 
-  /** A value of this type with these parts. */
+  /** Creates a recording from an RDB type and its serialized fields. */
   public static RecordedValue of(int type, Object... parts) {
     RecordedValue value = new RecordedValue();
     value.type = type;

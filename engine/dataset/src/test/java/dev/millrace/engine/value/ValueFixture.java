@@ -42,7 +42,7 @@ public final class ValueFixture implements AutoCloseable {
     return Memory.hash(stage(0, key), key.length());
   }
 
-  /** The entry of a key, or 0. */
+  /** Returns the address of a key's entry, or 0 if the key does not exist. */
   public long entry(String key) {
     return db().find(stage(0, key), key.length(), hash(key));
   }

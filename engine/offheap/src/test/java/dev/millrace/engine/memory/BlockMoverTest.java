@@ -27,7 +27,10 @@ class BlockMoverTest {
     memory.close();
   }
 
-  /** Allocates blocks and keeps a random subset, each holding its index. */
+  /**
+   * Allocates blocks, then frees all but a random subset. Writes each remaining block's list index
+   * into it.
+   */
   private void keep(int kept, int of) {
     for (int i = 0; i < of; i++) {
       blocks.add(memory.allocate(BYTES));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that page-sized blocks share mappings, keep their contents and leak nothing. */
+/** Tests that large blocks share memory mappings, keep their contents and do not leak. */
 class LargeBlocksTest {
   private static final long KIB = 1024;
   private static final long MIB = 1024 * KIB;
@@ -167,7 +167,8 @@ class LargeBlocksTest {
       long shrunk = blocks.reallocate(block, 40 * KIB);
       assertThat(Memory.rawLong(shrunk)).isEqualTo(i);
     }
-    // One region of small slots, plus one of large slots that is cached for reuse.
+    // Two regions stay mapped: one holds the shrunken blocks, and an empty one for large blocks is
+    // cached for reuse.
     assertThat(Pages.mappedBytes() - mappedBefore).isLessThanOrEqualTo(128 * MIB);
   }
 }

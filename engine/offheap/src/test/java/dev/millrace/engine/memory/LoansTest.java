@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a lent block stays valid until the loan is returned, and is then released. */
+/**
+ * Tests that a borrowed block stays valid even if its owner frees it. The memory is released when
+ * the {@link Loan} is returned.
+ */
 class LoansTest {
   private static final long BYTES = 40_000;
   private static final long MIB = 1 << 20;

@@ -60,7 +60,8 @@ class PreparedPagesTest {
     for (int round = 0; round < 100; round++) {
       pages.prepare(500 * CHUNK);
       pages.prepare(CHUNK);
-      // Each round closes at a slightly later stage of the preparation.
+      // Each iteration waits a little longer, so that close() interrupts the background mapping at
+      // a different point.
       LockSupport.parkNanos(round * 50_000L);
       pages.close();
       assertThat(Pages.mappedBytes()).as("after round %d", round).isEqualTo(mappedBefore);

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The allocator against a model: blocks keep their bytes, and the accounting is exact. */
+/**
+ * Model test of the allocator. Checks that blocks keep their contents and that memory accounting is
+ * exact.
+ */
 class SlabAllocatorTest {
   private record Block(long address, long bytes, byte mark) {}
 

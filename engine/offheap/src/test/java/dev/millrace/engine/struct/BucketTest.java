@@ -6,7 +6,10 @@ import dev.millrace.engine.memory.SlabAllocator;
 import org.junit.jupiter.api.Test;
 
 class BucketTest {
-  /** Boundary values. 0 comes last, because empty slots and child links also have fingerprint 0. */
+  /**
+   * Test fingerprints, including boundary values. 0 is added last, to check that it does not match
+   * empty slots or overflow links, which also have fingerprint 0.
+   */
   private static final long[] FINGERPRINTS = {
     0xffff, 0x8000, 0x7fff, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 0
   };

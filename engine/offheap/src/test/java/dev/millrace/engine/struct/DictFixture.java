@@ -3,7 +3,7 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
-/** Entries of two longs, key and value, for tests of the dict. */
+/** A dict for tests. Each entry holds two longs: a key and a value. */
 final class DictFixture implements AutoCloseable, Dict.Keys {
   final SlabAllocator memory = new SlabAllocator();
   private final long probe = memory.allocate(8);

@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares the dict with a HashMap under random operations, interleaved with snapshot walks, scans,
- * flushes and lazy frees. A walk must emit the contents as of its start, and a scan must return
- * every key that was present throughout.
+ * Compares the dict with a HashMap under random operations, interleaved with snapshot iterations,
+ * scans, flushes and lazy frees. A snapshot iteration must return the contents from when it began.
+ * A scan must return every key that was present throughout.
  */
 class DictModelTest {
   private static final int STEPS = 20_000;

@@ -77,7 +77,10 @@ class DictTest {
     scanEachOnce(5000);
   }
 
-  /** DEBUG DIGEST relies on this: a key visited twice would cancel out of the XOR. */
+  /**
+   * DEBUG DIGEST needs each key scanned exactly once. It XORs the keys' digests, so a duplicate
+   * would cancel out.
+   */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 100, 1000})
   void shouldScanEachKeyOnceAtAnyStageOfARehash(int steps) {
@@ -320,7 +323,8 @@ class DictTest {
       }
       foundOfAbsent += Dict.touchEntryStored(state, fixture.hashOf(-key)) == 0 ? 0 : 1;
     }
-    // Entries in a child bucket are not reached, so expect less than 100 %.
+    // Prefetching compares only fingerprints and can pick the wrong entry, so allow less than 100
+    // %.
     assertThat(reached).isGreaterThan(asked * 8 / 10);
     assertThat(whileMoving).isGreaterThan(asked / 10);
     assertThat(foundOfAbsent).isLessThan(100);

@@ -14,8 +14,9 @@ class HyperLogLogTest {
   private static final int SETS = 1_500;
 
   /**
-   * The theoretical error is 1.04 / sqrt(16384) = 0.8125 %. The measured error varies by a relative
-   * 1 / sqrt(2 * SETS) = 1.8 %, but the fixed seed makes it reproducible.
+   * The error limit, close to the theoretical standard error of 1.04 / sqrt(16384) = 0.8125 %. The
+   * measured error has a relative noise of 1 / sqrt(2 * SETS) = 1.8 %, so the test relies on a
+   * fixed seed.
    */
   private static final double STANDARD_ERROR_MAX = 0.0081;
 
@@ -62,7 +63,8 @@ class HyperLogLogTest {
       SparseRegisters registers = new SparseRegisters();
       registers.begin();
       while (bytes < 6_000) {
-        // Mix ascending runs with jumps, so that only some searches resume from the last position.
+        // Mix ascending registers with random jumps, to test both resumed and restarted register
+        // searches.
         int register = random.nextInt(HyperLogLog.REGISTERS);
         for (int i = random.nextInt(6); i >= 0 && register < HyperLogLog.REGISTERS; i--) {
           int rank = 1 + random.nextInt(3);
@@ -108,7 +110,7 @@ class HyperLogLogTest {
       long sparse = region.address();
       HyperLogLog.create(sparse);
       for (int i = 0; i < runs; i++) {
-        // 16,384 registers that are 0.
+        // Write an XZERO opcode: a run of 16,384 zero registers.
         Memory.putByte(sparse + HyperLogLog.HEADER_BYTES + 2L * i, (byte) 0x7f);
         Memory.putByte(sparse + HyperLogLog.HEADER_BYTES + 2L * i + 1, (byte) 0xff);
       }

@@ -25,7 +25,7 @@ class IntsetTest {
       int width = 2;
       for (int step = 0; step < 5000; step++) {
         String where = "seed " + seed + ", step " + step;
-        // Widen the values in phases, so that each encoding width is exercised before the upgrade.
+        // Use larger values in each phase, to exercise the 16-, 32- and 64-bit encodings in turn.
         int bits = step < 1500 ? 12 : step < 3000 ? 30 : 62;
         long number = random.nextLong() >> 64 - bits;
         if (random.nextInt(3) == 0 && !model.isEmpty()) {

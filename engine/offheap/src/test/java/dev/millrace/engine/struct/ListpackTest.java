@@ -93,7 +93,7 @@ class ListpackTest {
       pack.insert(0, "y".repeat(5000));
       all = Memory.bytes(pack.lp, Listpack.bytes(pack.lp));
       assertThat(HexFormat.of().formatHex(all, 6, 12)).isEqualTo("f08813000079");
-      // 5005 = 39 * 128 + 13
+      // The back-length is stored in 7-bit groups: 5005 = 39 * 128 + 13.
       assertThat(HexFormat.of().formatHex(all, 6 + 5005, 6 + 5007)).isEqualTo("278d");
     }
   }

@@ -12,7 +12,10 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The oracle raises and counts one register at a time. */
+/**
+ * Checks HyperLogLog merging against a reference value that is updated and counted one register at
+ * a time.
+ */
 class RegisterUnionTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 5, 31, 32, 51, 63})

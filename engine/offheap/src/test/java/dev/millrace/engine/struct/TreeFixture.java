@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
-/** A tree whose items each hold one long, which breaks ties between equal prefixes. */
+/** A B+tree for tests. Items are ordered by their sort prefix, then by an ID stored in the item. */
 final class TreeFixture implements AutoCloseable {
-  /** A search target among items with the same prefix. */
+  /** A search key that selects an item by ID among items with the same sort prefix. */
   static final class Place implements Tree.Target {
     long wanted;
 

@@ -62,7 +62,7 @@ class TreeModelTest {
       return new Slot(prefix, random.nextLong(prefixes > 50 ? 4 : 20_000));
     }
 
-    /** Returns either an existing slot or a random one. */
+    /** Returns a key to look up: either one that is in the tree, or a random one. */
     Slot probe() {
       Slot slot = drawn();
       if (random.nextBoolean()) {

@@ -89,7 +89,7 @@ class AclBesideRedisTest {
 
   @Test
   void shouldAuthorizeCommandsAsRedisDoes() {
-    // Redis lists category exceptions in arbitrary order, so compare only ACL DRYRUN results.
+    // Redis lists rules such as "-get" in arbitrary order, so compare only the ACL DRYRUN results.
     talk.play(
         """
         0 ACL|SETUSER|bob|on|nopass|~key*|%R~r*|%W~w*|&ch*|+@all|-@dangerous|-get

@@ -30,10 +30,11 @@ class ClientArchitectureTest {
           .onlyDependOnClassesThat(
               resideInAnyPackage("dev.millrace.engine.client", "java..", "org.jspecify.annotations")
                   .or(equivalentTo(SocketLayer.class))
-                  // Clocks and sockets, which a simulation replaces.
+                  // These are allowed so that the simulation can replace clocks and sockets.
                   .or(belongToAnyOf(Machine.class, Environment.class, Network.class))
-                  // CoreAffinity is a no-op outside the executor thread.
+                  // CoreAffinity is allowed, because it is a no-op outside the executor thread.
                   .or(equivalentTo(CoreAffinity.class))
-                  // The JDK cannot write an IPv6 address in its short form.
+                  // NetUtil is allowed, because the JDK cannot format an IPv6 address in its short
+                  // form.
                   .or(equivalentTo(NetUtil.class)));
 }

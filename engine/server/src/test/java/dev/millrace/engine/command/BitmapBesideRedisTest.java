@@ -11,7 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs random bitmap commands on Millrace and a real Redis, comparing replies, values and effects.
+ * Runs random bitmap commands on Millrace and a real Redis. Compares the replies, the stored values
+ * and the propagated commands.
  */
 @Tag("server")
 class BitmapBesideRedisTest {

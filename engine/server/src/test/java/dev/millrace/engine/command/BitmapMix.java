@@ -73,7 +73,7 @@ final class BitmapMix {
       return make.below(make.chance(4) ? 3000 : 90);
     }
     String any = make.integer();
-    // An offset in the millions would fill the machine's memory on both sides.
+    // Avoid offsets in the millions, which would make both servers allocate huge strings.
     return any.matches("\\d{7,10}") ? "17" : any;
   }
 
@@ -111,8 +111,8 @@ final class BitmapMix {
     int last = make.below(5);
     boolean onlyReads = readOnly || make.chance(4);
     if (!onlyReads) {
-      // Start with a SET that cannot overflow. If the string grows but every write overflows,
-      // Millrace propagates the command and Redis does not.
+      // Start with a SET that cannot overflow, to avoid a known difference. If the string grows but
+      // every write overflows, Millrace propagates the command and Redis does not.
       command.addAll(List.of("SET", "u1", make.below(90), make.below(2)));
     }
     for (int i = 0; i < last; i++) {

@@ -12,7 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs random hash and set commands on Millrace and a real Redis, comparing replies and effects.
+ * Runs random hash and set commands on Millrace and a real Redis. Compares the replies and the
+ * propagated commands.
  */
 @Tag("server")
 class CollectionsBesideRedisTest {

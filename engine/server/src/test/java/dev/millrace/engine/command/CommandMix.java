@@ -142,7 +142,7 @@ final class CommandMix {
       case 1 -> both.same(client, make.command(List.of("STRLEN", key), List.of()));
       case 2 -> {
         Object offset = make.chance(3) ? make.integer() : make.below(60);
-        // An offset in the millions would fill the machine's memory on both sides.
+        // Avoid large offsets, which would make both servers allocate huge strings.
         boolean large = offset.toString().matches("\\d{6,9}");
         both.same(client, "SETRANGE", key, large ? "70" : offset, make.value());
       }
@@ -283,11 +283,11 @@ final class CommandMix {
     }
   }
 
-  /** Each server restores what the other dumped. */
+  /** Checks that Millrace and Redis can each RESTORE the other's DUMP payload. */
   private static void exchange(SideBySide both, RandomCommands make, int client) {
     Object key = make.key();
     if (both.ourReply(client, "TYPE", key).equals("+list\r\n")) {
-      both.same(client, "TYPE", key); // a copy of the list; list payloads are tested elsewhere
+      both.same(client, "TYPE", key); // skip lists, whose payloads are tested elsewhere
       return;
     }
     String our = both.ourReply(client, "DUMP", key);

@@ -117,7 +117,10 @@ public final class CommandRunner implements AutoCloseable {
     this(RedisVersion.V7_0, hashing, seed, others);
   }
 
-  /** Reports the given Redis version. The other constructors use 7.0, to match Debian's Redis. */
+  /**
+   * Creates a runner that emulates the given Redis version. The other constructors use 7.0, to
+   * match Debian's Redis.
+   */
   public CommandRunner(RedisVersion version, long seed, ServerPart... others) {
     this(version, KeyHashing.PLAIN, seed, others);
   }
@@ -277,7 +280,7 @@ public final class CommandRunner implements AutoCloseable {
     sparseBytesMax = bytes;
   }
 
-  /** Sets whether {@code maxmemory} is set. */
+  /** Simulates whether a {@code maxmemory} limit is configured. */
   public void memoryLimited(boolean value) {
     memoryLimited = value;
   }
@@ -412,7 +415,7 @@ public final class CommandRunner implements AutoCloseable {
     }
 
     /**
-     * Runs the encoded commands repeatedly, discarding replies and effects.
+     * Runs the encoded commands repeatedly, discarding replies and propagated commands.
      *
      * @return the heap bytes that this thread allocated meanwhile
      */

@@ -100,7 +100,7 @@ class DeclarationsBesideRedisTest {
     }
   }
 
-  /** The commands that Redis 7.0 has too. */
+  /** Returns the Millrace commands that also exist in Redis 7.0. */
   private static List<Command> declared() {
     return runner.table().all().stream()
         .filter(c -> !c.group().equals("bf") && !c.since().matches("(7\\.[1-9]|[89]\\.).*"))

@@ -133,7 +133,7 @@ class FieldExpiryTest {
       ExpiryTurns turns = runner.keyspace().expiryTurns();
       turns.begin();
       while (turns.goOn(false)) {
-        // Run slices until the expiry cycle ends.
+        // Repeat until the active expiry cycle ends.
       }
       assertThat(wire(runner, "EXISTS large")).isEqualTo(":0\r\n");
       assertThat(wire(runner, "DBSIZE")).isEqualTo(":2000\r\n");

@@ -11,7 +11,10 @@ import java.util.random.RandomGenerator;
  * <p>Owned by: the test's thread.
  */
 final class HashMix {
-  /** Hashes, one of them large, one key that is always a string, and one that is often absent. */
+  /**
+   * The keys that the commands use. Most hold hashes; "string" always holds a string, and "rare" is
+   * often absent.
+   */
   static final List<String> KEYS = List.of("a", "b", "c", "large", "\0bin\t", "string", "rare");
 
   private static final long[][] BOUNDS = {{512, 64}, {8, 64}, {512, 10}, {0, 0}, {128, 100_000}};
@@ -77,7 +80,7 @@ final class HashMix {
     };
   }
 
-  /** A field, often one that is in the hashes already. */
+  /** Returns a random field name, usually from a small set so that the field often exists. */
   private Object field() {
     return make.chance(12) ? make.value() : "f" + make.below(make.chance(3) ? 40 : 12);
   }
@@ -140,7 +143,7 @@ final class HashMix {
     options.add(List.of(make.anyOf("COUNT"), count));
     Object cursor = make.chance(10) ? make.anyOf("abc", "-0", "", "1.5", "+0") : "0";
     Object[] command = make.command(List.of("HSCAN", key, cursor), options);
-    // The generator may have dropped the last argument, which can be the count.
+    // Skip the comparison if the command generator randomly dropped the COUNT value.
     if (List.of(command).contains(count)
         || both.ourReply(client, "TYPE", key).equals("+string\r\n")) {
       whole(client, command);
@@ -179,7 +182,7 @@ final class HashMix {
     }
   }
 
-  /** Each server restores what the other dumped. */
+  /** Checks that Millrace and Redis can each RESTORE the other's DUMP payload. */
   private void exchange(int client, Object key) {
     String our = both.ourReply(client, "DUMP", key);
     String their = both.theirReply(client, "DUMP", key);
@@ -192,7 +195,7 @@ final class HashMix {
         new Object[] {"RESTORE", target, "0", CommandMix.payload(their), "REPLACE"},
         new Object[] {"RESTORE", target, "0", CommandMix.payload(our), "REPLACE"});
     both.same(client, "OBJECT", "ENCODING", target);
-    // Each server now has the other's field order.
+    // Ignore the field order, because each server took it from the other server's payload.
     both.sameInAnyOrder(client, "HGETALL", target);
     both.same(client, "DEL", target);
   }

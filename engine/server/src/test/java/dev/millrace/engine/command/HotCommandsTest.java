@@ -12,14 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * L6: hot commands must not allocate on the heap. Measured in a separate JVM, because checked
- * memory, which is enabled in tests, records a stack trace for each allocation.
+ * Checks that hot commands do not allocate on the Java heap (law L6). The measurement runs in a
+ * separate JVM without the tests' memory checks, because those checks allocate stack traces.
  */
 class HotCommandsTest {
   private static final int WARM_UP = 20_000;
   private static final int MEASURED = 5_000;
 
-  /** A total below this over all measured calls is JVM noise. */
+  /** The total allocation, over all measured calls, that is tolerated as JVM noise. */
   private static final long NOISE_BYTES = 16 * 1024;
 
   @Test
@@ -120,7 +120,10 @@ class HotCommandsTest {
     return all;
   }
 
-  /** Sorted set commands. The key is also a member, so its length selects the encoding. */
+  /**
+   * Encodes a series of sorted set commands. The key name is also used as a member, so a long name
+   * rules out the listpack encoding.
+   */
   private static byte[] sortedSet(String key) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (String command :

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs random PF commands on Millrace and a real Redis, comparing replies, values and effects. */
+/**
+ * Runs random HyperLogLog commands on Millrace and a real Redis. Compares the replies, the stored
+ * values and the propagated commands.
+ */
 @Tag("server")
 class HyperLogLogBesideRedisTest {
   private static final int COMMANDS = Integer.getInteger("millrace.differential", 1_500);

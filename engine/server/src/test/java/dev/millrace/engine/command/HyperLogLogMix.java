@@ -118,7 +118,8 @@ final class HyperLogLogMix {
   }
 
   /**
-   * Avoids a truncated two-byte opcode, which Millrace rejects as corrupt while Redis over-reads.
+   * Ensures that the value does not end in the middle of a two-byte opcode. Millrace rejects such a
+   * value as corrupt, whereas Redis reads past its end.
    */
   private static byte[] noHalfRun(byte[] value) {
     int last = value.length - 1;

@@ -39,8 +39,8 @@ final class AwsConfig {
   }
 
   /**
-   * The first of these variables that is set, trimmed because secrets from files often end with a
-   * newline.
+   * Returns the value of the first of these environment variables that is set. The value is
+   * trimmed, because secrets from files often end with a newline.
    */
   String variable(String... names) {
     return first(
@@ -67,7 +67,10 @@ final class AwsConfig {
     return Region.of(name);
   }
 
-  /** The URL of {@code s3} or {@code sts}; empty for AWS's own. */
+  /**
+   * Returns the custom endpoint of the {@code s3} or {@code sts} service, or empty to use the AWS
+   * default.
+   */
   Optional<URI> endpoint(String service) throws IOException {
     String configured =
         first(
@@ -94,7 +97,10 @@ final class AwsConfig {
     return first(options.authorities, variable("AWS_CA_BUNDLE"), property("ca_bundle"));
   }
 
-  /** Reads the files again, because keys are rotated while a backup runs. */
+  /**
+   * Reads the AWS profile files. They are not cached, because keys can be rotated while a backup
+   * runs.
+   */
   ProfileFile readProfiles() throws IOException {
     ProfileFile.Aggregator files = ProfileFile.aggregator();
     if (options.credentialsFile != null) {

@@ -29,13 +29,16 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.sts.StsClient;
 
-/** Builds the SDK's clients, each with a deadline, without retries, and without a default chain. */
+/**
+ * Builds the AWS SDK clients. Each has a timeout, does not retry, and does not use the SDK's
+ * default provider chains.
+ */
 final class Clients {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
   private Clients() {}
 
-  /** Each request brings its own credentials. */
+  /** Builds the S3 client without credentials, because they are set on each request. */
   static S3Client s3(AwsConfig config) throws IOException {
     Optional<URI> endpoint = config.endpoint("s3");
     Boolean pathStyle = config.options().pathStyle;

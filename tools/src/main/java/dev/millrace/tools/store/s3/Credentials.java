@@ -64,7 +64,8 @@ final class Credentials implements AutoCloseable {
     try {
       return source.provider().resolveCredentials();
     } catch (RuntimeException failure) {
-      // The SDK's messages can quote a token or a program's output, so none is passed on.
+      // Do not pass on the SDK's messages, because they can quote a token or the output of a
+      // credential_process.
       for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
         if (cause instanceof UnusableFile file) {
           throw new StoreException(Kind.PERMANENT, problem + ": " + file.getMessage());
@@ -290,7 +291,9 @@ final class Credentials implements AutoCloseable {
     }
   }
 
-  /** Carries a message of ours, which is safe to print, through the SDK. */
+  /**
+   * Carries our own error message through the SDK. Unlike the SDK's messages, it is safe to print.
+   */
   private static final class UnusableFile extends UncheckedIOException {
     private static final long serialVersionUID = 1;
 

@@ -28,7 +28,10 @@ import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
  * @param origin where the credentials come from
  */
 record Failures(String endpoint, String region, String origin) {
-  /** S3 accepts 15 minutes; other stores accept less, and report it as a bad signature. */
+  /**
+   * The clock skew above which a 403 is blamed on the clock. S3 tolerates 15 minutes; other stores
+   * tolerate less and report a bad signature.
+   */
   private static final Duration SKEW_MAX = Duration.ofMinutes(5);
 
   private static final int QUOTE_LENGTH_MAX = 300;
@@ -38,9 +41,9 @@ record Failures(String endpoint, String region, String origin) {
   /**
    * Describes a failed request.
    *
-   * @param address the object's
-   * @param permission what the request needs, such as {@code s3:PutObject}
-   * @param keys what it was signed with
+   * @param address the object's address
+   * @param permission the permission that the request needs, such as {@code s3:PutObject}
+   * @param keys the credentials that signed the request
    */
   StoreException of(
       RuntimeException failure, String address, String permission, AwsCredentials keys) {
@@ -69,7 +72,10 @@ record Failures(String endpoint, String region, String origin) {
     };
   }
 
-  /** Only the code {@code NoSuchKey} means a missing object: any web server replies 404. */
+  /**
+   * Classifies an error reply. A missing object is recognized by {@code NoSuchKey}, not by 404,
+   * which any web server can return.
+   */
   static Kind kindOf(AwsServiceException reply) {
     int status = reply.statusCode();
     if (codeOf(reply).equals("NoSuchKey")) {

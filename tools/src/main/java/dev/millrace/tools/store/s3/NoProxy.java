@@ -20,7 +20,10 @@ final class NoProxy {
         || isInRange(entry, host);
   }
 
-  /** Like curl, it does not resolve a name for this. */
+  /**
+   * Whether the host is an IP address within the entry's CIDR range. As in curl, host names are not
+   * resolved.
+   */
   private static boolean isInRange(String entry, String host) {
     String[] parts = entry.split("/", 2);
     try {

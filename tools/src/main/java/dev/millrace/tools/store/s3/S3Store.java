@@ -36,8 +36,9 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /**
- * A prefix in an S3 bucket. It uses only what every compatible store has: no multipart uploads and
- * no batch deletes. It retries only a transfer that needs more time.
+ * An {@link ObjectStore} under a prefix in an S3 bucket. It avoids multipart uploads and batch
+ * deletes, which not every S3-compatible store supports. The only requests that it retries are
+ * large transfers that timed out.
  *
  * <p>Thread-safe.
  */
@@ -76,7 +77,7 @@ public final class S3Store implements ObjectStore {
     deadline = new TransferDeadline(config.options().timeout());
   }
 
-  /** Reads the configuration, and sends no request. */
+  /** Creates the store from the configuration, without sending a request. */
   public static ObjectStore open(
       BucketAddress address, S3Options options, Map<String, String> environment)
       throws IOException {
@@ -123,7 +124,8 @@ public final class S3Store implements ObjectStore {
             if (failure.statusCode() != 416) {
               throw failure;
             }
-            // The range begins after the object's end, and that reply has no ETag.
+            // The range begins after the object's end. A 416 reply has no ETag, so fetch the ETag
+            // separately.
             return new Content(new byte[0], tagOf(name, signed));
           }
         });
@@ -191,12 +193,13 @@ public final class S3Store implements ObjectStore {
               prefix,
               "s3:ListBucket",
               signed -> client.listObjectsV2(request.overrideConfiguration(signed).build()));
-      // The SDK parses any XML document, and an empty one, as an empty page.
+      // Reject a reply that is not a listing. The SDK would parse any XML, or an empty body, as an
+      // empty page.
       if (page.isTruncated() == null) {
         throw unlikeS3(prefix, "no listing");
       }
       for (S3Object object : page.contents()) {
-        // Consoles create objects that stand for directories.
+        // Skip the directory markers that web consoles create.
         if (object.key().startsWith(keyOf(prefix)) && !object.key().endsWith("/")) {
           entries.add(
               new Entry(
@@ -271,7 +274,10 @@ public final class S3Store implements ObjectStore {
     }
   }
 
-  /** Repeats a large transfer with more time for as long as the store replies to small requests. */
+  /**
+   * Retries a large transfer that timed out, each time with a longer timeout, provided that the
+   * store still answers small requests.
+   */
   private <T> Request<T> withAdaptiveTimeout(String name, LongSupplier size, Request<T> request) {
     return signed -> {
       while (true) {
@@ -317,7 +323,10 @@ public final class S3Store implements ObjectStore {
         .overrideConfiguration(signed);
   }
 
-  /** Runs inside the SDK's call, so that the deadline covers the body. */
+  /**
+   * Reads a response body. Runs inside the SDK's call, so that the request timeout also covers the
+   * body.
+   */
   private Content content(String name, GetObjectResponse reply, InputStream body, int bytesMax)
       throws IOException {
     String version = version(name, reply.eTag());

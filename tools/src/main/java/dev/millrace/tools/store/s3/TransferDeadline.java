@@ -3,12 +3,14 @@ package dev.millrace.tools.store.s3;
 import java.time.Duration;
 
 /**
- * The deadline of a request that carries a large object. It follows the speed of the link: a fixed
- * one would fail every attempt below some speed, and progress cannot be observed through socket
- * buffers and proxies. Thread-safe.
+ * The timeout for transferring a large object, adapted to the speed of the link. A fixed timeout
+ * would fail every attempt on a slow link. An idle timeout would not work either, because socket
+ * buffers and proxies hide progress. Thread-safe.
  */
 final class TransferDeadline {
-  /** Smaller objects have the configured deadline. */
+  /**
+   * The size from which the adaptive timeout applies. Smaller objects use the configured timeout.
+   */
   static final int LARGE_BYTES = 256 << 10;
 
   static final int STRETCH_MAX = 64;
@@ -25,18 +27,21 @@ final class TransferDeadline {
     return configured.multipliedBy(stretch);
   }
 
-  /** A transfer has missed this deadline; returns whether the next one gets more time. */
+  /**
+   * Lengthens the timeout after a transfer exceeded {@code missed}. Returns whether a retry gets
+   * more time.
+   */
   synchronized boolean extend(Duration missed) {
-    // Parallel transfers miss the same deadline.
+    // Extend only once when several parallel transfers exceed the same timeout.
     while (current().compareTo(missed) <= 0 && stretch < STRETCH_MAX) {
       stretch *= STEP;
     }
     return current().compareTo(missed) > 0;
   }
 
-  /** Shortens it again once the link is fast, so that a dead connection is noticed sooner. */
+  /** Resets the timeout after a fast transfer, so that a dead connection is noticed sooner. */
   synchronized void completed(long bytes, Duration taken) {
-    // The largest objects are 32 times the smallest, and four share the link.
+    // Extrapolate to the worst case: four parallel objects of 32 * LARGE_BYTES each.
     if (taken.multipliedBy(128L * LARGE_BYTES).dividedBy(bytes).compareTo(configured) < 0) {
       stretch = 1;
     }

@@ -1,9 +1,9 @@
 /**
  * The S3 client, and the only code that uses the AWS SDK (decision 0047).
  *
- * <p>The SDK's default chains for credentials, region and defaults mode all end at a metadata
- * service, also inside its providers for profiles and web identity tokens. So this package reads
- * the configuration itself, and gives every client all three explicitly.
+ * <p>The SDK's default lookups of credentials, region and defaults mode all fall back to a metadata
+ * service. Its profile and web identity providers use those lookups too. To avoid that fallback,
+ * this package reads the configuration itself and sets all three values on every client.
  */
 @NullMarked
 package dev.millrace.tools.store.s3;

@@ -57,7 +57,8 @@ class HashTypeTest {
       this.random = new SplittableRandom(seed);
       this.fixture = new ValueFixture(seed);
       this.type = fixture.types.hashes();
-      // Low limits cause frequent conversions; with high limits the listpack outgrows its entry.
+      // Low limits cause frequent encoding conversions. High limits let the listpack grow too large
+      // to be stored inline.
       fixture.limits.hashMaxListpackEntries = seed % 3 == 0 ? 1 << 20 : 8;
       fixture.limits.hashMaxListpackValue = seed % 3 == 0 ? 4000 : 40;
     }
@@ -173,7 +174,8 @@ class HashTypeTest {
       assertThat(entry).isEqualTo(fixture.entry(key));
       Map<String, String> loaded = all(type, entry);
       assertThat(loaded).as(where()).isEqualTo(model.get(key));
-      // A hashtable that was reloaded as a listpack now has a field order, so adopt it.
+      // Reloading can turn a hashtable into a listpack, which is ordered. Give the model the same
+      // field order.
       model.put(key, loaded);
     }
 

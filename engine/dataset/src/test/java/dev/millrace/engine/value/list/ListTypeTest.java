@@ -288,7 +288,7 @@ class ListTypeTest {
     return text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  // A ziplist of "ab" and 5, and a listpack of the same.
+  // The list ["ab", 5], encoded as a ziplist and as a listpack.
   private static final byte[] ZIPLIST = hex("11000000 0e000000 0200 00 02 6162 04 f6 ff");
   private static final byte[] LISTPACK = hex("0d000000 0200 82 6162 03 05 01 ff");
 

@@ -57,7 +57,7 @@ class SetTypeTest {
       this.random = new SplittableRandom(seed);
       this.fixture = new ValueFixture(seed);
       this.type = fixture.types.sets();
-      // With a very high limit the intset outgrows its entry.
+      // A very high limit lets the intset grow too large to be stored inline.
       fixture.limits.setMaxIntsetEntries = seed % 3 == 0 ? 1 << 20 : 12;
     }
 
@@ -171,7 +171,7 @@ class SetTypeTest {
     }
 
     /**
-     * Replaces {@code key} with its union with {@code other}, or at random with their difference.
+     * Stores in {@code key} either the union or the difference of the two sets, chosen at random.
      */
     void collect(String key, String other) {
       Set<String> mine = model.getOrDefault(key, Set.of());

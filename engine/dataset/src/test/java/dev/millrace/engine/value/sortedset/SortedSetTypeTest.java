@@ -66,7 +66,8 @@ class SortedSetTypeTest {
       this.fixture = new ValueFixture(seed);
       this.type = fixture.types.sortedSets();
       this.cursor = type.cursor();
-      // Depending on the seed, the listpack encoding is used for long, briefly, or never.
+      // Depending on the seed, the listpack encoding is used for large sets, only for small sets,
+      // or never.
       fixture.limits.zsetMaxListpackEntries = seed % 3 == 0 ? 5000 : seed % 3 == 1 ? 16 : 0;
     }
 
@@ -358,7 +359,7 @@ class SortedSetTypeTest {
     refuse(RecordedValue.of(5, 1L << 60));
     refuse(RecordedValue.of(17, bytes("nonsense")));
     refuse(RecordedValue.of(17, bytes("\11\0\0\0\1\0\1\1\377")));
-    // A duplicate member: a 1 a 2.
+    // A listpack in which member "a" appears twice, with scores 1 and 2.
     refuse(RecordedValue.of(17, bytes("\21\0\0\0\4\0\201a\2\1\1\201a\2\2\1\377")));
     refuse(RecordedValue.of(12, bytes("nonsense")));
   }

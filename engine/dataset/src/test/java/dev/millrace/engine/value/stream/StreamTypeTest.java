@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares streams with a model, using checked memory: entries, trimming, RDB encoding, memory
- * accounting and freeing.
+ * Model tests of the Redis Stream type, with memory checks on. Covers entries, trimming, RDB
+ * encoding, memory accounting and freeing.
  */
 @SuppressWarnings("IntLongMath") // plain test arithmetic
 class StreamTypeTest {
@@ -231,7 +231,10 @@ class StreamTypeTest {
     assertThat(read(cursor)).isEqualTo(expected.reversed());
   }
 
-  /** Counts by brute force the nodes of a compressed radix tree over the stream's node IDs. */
+  /**
+   * Computes the expected radix tree node count by brute force, from the IDs of the stream's
+   * listpacks.
+   */
   private long radixNodes(long stream) {
     List<byte[]> ids = new ArrayList<>();
     IdTree nodes = new IdTree(fixture.memory).open(stream, stream + StreamHead.NODES);

@@ -15,7 +15,8 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * Reads a whole keyspace without changing it. Keys that have expired count until they are deleted.
+ * Computes digests and dumps of a keyspace without modifying it. Expired keys that are not yet
+ * deleted are included.
  */
 public final class KeyDigests {
 
@@ -25,7 +26,7 @@ public final class KeyDigests {
 
   private KeyDigests() {}
 
-  /** The digest of each value and its expiry, by {@code database/key}. */
+  /** Returns a map from {@code database/key} to the value's digest and the key's expiry time. */
   public static Map<String, String> of(Keyspace keyspace) {
     Map<String, String> digests = new TreeMap<>();
     try (DumpPayload payload = new DumpPayload()) {
@@ -43,14 +44,14 @@ public final class KeyDigests {
     return digests;
   }
 
-  /** What DEBUG DIGEST replies. */
+  /** Returns the digest of the whole dataset, as DEBUG DIGEST does. */
   public static String ofAll(Keyspace keyspace) {
     try (DumpPayload payload = new DumpPayload()) {
       return new DatasetDigest(payload).of(keyspace);
     }
   }
 
-  /** The commands that create the keys. */
+  /** Returns SELECT and RESTORE commands that recreate all keys. */
   public static List<List<byte[]>> dump(Keyspace keyspace) {
     List<List<byte[]>> commands = new ArrayList<>();
     StoredTypes types = new StoredTypes(keyspace);

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A value that MIGRATE sends may be larger than the Java heap. */
+/** Tests that MIGRATE buffers values off-heap, because a value may be larger than the Java heap. */
 class MigrateExchangeTest {
   private static final int VALUE_BYTES = 20_000_000;
 
