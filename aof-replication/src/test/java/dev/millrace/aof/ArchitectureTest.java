@@ -67,7 +67,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void shouldUseTheDefaultFileSystemOnlyInClassesThatSimulationReplaces() {
+  void shouldUseTheDefaultFileSystemOnlyInAllowedClasses() {
     noClasses()
         .that()
         .haveNameNotMatching(
@@ -80,7 +80,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void shouldCallSendfileOnlyInItsOwnBinding() {
+  void shouldCallTransferToOnlyInTheSendfileClass() {
     noClasses()
         .that()
         .doNotHaveSimpleName("Sendfile")
@@ -95,7 +95,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void shouldUseTheClockItIsGiven() {
+  void shouldUseOnlyTheInjectedClock() {
     noClasses()
         .should()
         .callMethod(System.class, "currentTimeMillis")

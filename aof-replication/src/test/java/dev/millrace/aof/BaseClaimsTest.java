@@ -51,7 +51,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void l7_theTwoOldestClaimedBasesOutlastRewritesUntilTheirClaimsEnd() throws IOException {
+  void l7_atMostTwoReservedSnapshotsSurviveRewrites() throws IOException {
     long first = rewriteAndClaim();
     long second = rewriteAndClaim();
     rewriteAndClaim();
@@ -67,7 +67,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void aClaimKeepsTheStreamUntilTheAofHasGrownByTheRetentionSize() throws IOException {
+  void aSnapshotReservationExpiresAtTheRetentionSize() throws IOException {
     long claimed = rewriteAndClaim();
     rewrite();
     rewrite();
@@ -82,7 +82,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void l5_aBaseThatWasReplacedAfterItsAnnouncementIsNotSent() throws IOException {
+  void l5_aReplacedSnapshotIsNotSentUnderTheOldChecksum() throws IOException {
     long offset = rewrite();
     BaseInfo base = fixture.log.bases().getFirst();
     int announced = Objects.requireNonNull(fixture.log.checks().checksumOf(base));
@@ -97,7 +97,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void aClaimOutlastsAPowerCut() throws IOException {
+  void aSnapshotReservationSurvivesAPowerFailure() throws IOException {
     long claimed = rewriteAndClaim();
     rewrite();
     rewrite();
@@ -114,7 +114,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void aReplicaThatNeverReturnsCostsNoWriteOnASmallVolume() throws IOException {
+  void aReservedSnapshotIsDeletedWhenWritesNeedSpace() throws IOException {
     long claimed = rewriteAndClaim();
     // Leave room for two snapshots and a few commands, but not for a third snapshot.
     fixture.store.setCapacity(fixture.store.used() + 3 * BASE_BYTES / 2);
@@ -127,7 +127,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void aFullVolumeTakesAnUnclaimedBaseBeforeAClaimedOne() throws IOException {
+  void unreservedSnapshotsAreDeletedFirstOnAFullDisk() throws IOException {
     long claimed = rewriteAndClaim();
     rewrite();
     long newest = rewrite();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Tests writing a new base snapshot, including failures before it becomes part of the AOF. */
 class BaseDraftTest {
   @Test
-  void aRewriteAndAFullSyncAtTheSameOffsetDoNotShareAFile() throws IOException {
+  void rewriteAndFullSyncShouldUseSeparateTemporaryFiles() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     try (BaseDraft received = fixture.log.drafts().newRestartBase(0)) {
       received.write(ByteBuffer.wrap(new byte[5]));
@@ -23,7 +23,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void l3_aDraftWhoseFileCannotBeCreatedShouldLeaveNoPinBehind() throws IOException {
+  void l3_aFailedFileCreationShouldNotBlockRetention() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     fixture.store.observer =
         operation -> {
@@ -35,7 +35,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void aFailedAdoptionShouldLeaveNoTemporaryFile() throws IOException {
+  void aFailedRenameShouldLeaveNoTemporaryFile() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     BaseDraft draft = fixture.log.drafts().newBase(0, 0);
     fixture.store.observer =
@@ -51,7 +51,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void aBaseShouldStayIfItsManifestIsInPlaceAndOnlyTheLastFsyncHasFailed() throws IOException {
+  void shouldKeepTheSnapshotIfTheFinalFsyncFails() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     List<String> done = new ArrayList<>();
     fixture.store.observer =
@@ -71,7 +71,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void anAofShouldStillAwaitItsFirstBaseIfItsMarkerCannotBeDeleted() throws IOException {
+  void anAofShouldStayReplicaOnlyIfMarkerDeletionFails() throws IOException {
     MemoryStore store = new MemoryStore();
     SegmentedLog log =
         LogStart.forReplicas(

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class EmptyLogTest {
   @Test
-  void l5_anEmptyAofShouldContinueNoHistoryThatAnOlderLedgerNames() throws IOException {
+  void l5_anEmptyAofShouldIgnoreStaleReplicationIds() throws IOException {
     LogFixture older = LogFixture.threeSegments(new TestStream(1));
     older.writer.finish(0);
     MemoryLedger ledger = older.ledger.reopened();

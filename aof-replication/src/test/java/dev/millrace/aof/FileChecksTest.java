@@ -86,7 +86,7 @@ class FileChecksTest {
   }
 
   @Test
-  void aLoadedBaseModifiedBeforeItsChecksumIsComputedShouldBeRepaired() throws IOException {
+  void shouldDetectASnapshotModifiedRightAfterStartup() throws IOException {
     MemoryStore disk = store.copy();
     SegmentedLog started = LogFixture.open(disk, new MemoryLedger(List.of()), LogFixture.OPTIONS);
     String base = new BaseName(started.bases().getFirst().offset()).fileName();
@@ -100,7 +100,7 @@ class FileChecksTest {
   }
 
   @Test
-  void aBaseThatChangesWhileItIsAdoptedShouldBeRepaired() throws IOException {
+  void shouldDetectASnapshotModifiedDuringInstallation() throws IOException {
     fixture.writer.roll(0);
     String base = new BaseName(stream.end()).fileName();
     store.observer =
@@ -120,7 +120,7 @@ class FileChecksTest {
   }
 
   @Test
-  void intactFilesShouldPassEvenIfTheyWereCopiedOverThemselves() throws IOException {
+  void shouldAcceptFilesRewrittenWithIdenticalContent() throws IOException {
     store.put(fileOf(1), store.get(fileOf(1)));
     store.put(new BaseName(0).fileName(), new byte[10]);
 
@@ -132,7 +132,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void l8_aBadOldSegmentShouldBeReportedOnceNeverServedAndNeedNoRepair(Harm how)
+  void l8_aCorruptOldSegmentShouldNeverBeSent(Harm how)
       throws IOException {
     long end = segment(1).range().end();
     harm(fileOf(1), how);
@@ -149,7 +149,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void aBadSegmentThatARestartNeedsShouldBeRepairedByANewBase(Harm how) throws IOException {
+  void aCorruptRecentSegmentShouldRequireANewSnapshot(Harm how) throws IOException {
     harm(fileOf(3), how);
     scrubForLong();
 
@@ -159,7 +159,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void l8_aBadOpenSegmentShouldNotBeSentAndBeRepairedByANewBase(Harm how) throws IOException {
+  void l8_aCorruptOpenSegmentShouldNeverBeSent(Harm how) throws IOException {
     harm(fileOf(4), how);
 
     try (SegmentSource source = log.openTransfer(segment(4).range().start(), bytes -> {})) {
@@ -172,7 +172,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void l8_aBadBaseShouldNotBeSentAndBeReplaced(Harm how) throws IOException {
+  void l8_aCorruptSnapshotShouldNeverBeSent(Harm how) throws IOException {
     BaseInfo base = log.bases().getFirst();
     String file = new BaseName(base.offset()).fileName();
     harm(file, how);
@@ -198,7 +198,7 @@ class FileChecksTest {
   }
 
   @Test
-  void aFileThatRetentionDeletesWhileItIsScrubbedShouldNotCountAsMissing() throws IOException {
+  void verificationShouldIgnoreFilesDeletedByRetention() throws IOException {
     fixture.millis += TimeUnit.HOURS.toMillis(7);
     Verification underWay = new Verification(store, Check.present(log.segmentAt(0), "held"));
     underWay.advance(3, bytes -> {});
@@ -213,7 +213,7 @@ class FileChecksTest {
   }
 
   @Test
-  void aDeletedManifestAndEmptySegmentShouldBeRecreatedAndLoseNoLaterWrite() throws IOException {
+  void shouldRecreateADeletedManifestAndEmptySegment() throws IOException {
     fixture.writer.roll(0);
     long start = stream.end();
     store.delete(fileOf(5));
@@ -229,7 +229,7 @@ class FileChecksTest {
   }
 
   @Test
-  void anEmptySegmentThatIsDeletedAgainShouldBeRepairedAndNotFailTheWrite() throws IOException {
+  void deletingTheOpenSegmentTwiceShouldNotFailWrites() throws IOException {
     fixture.writer.roll(0);
     store.delete(fileOf(5));
     scrub.step(0);

@@ -27,7 +27,7 @@ class JoinedCrcTest {
   }
 
   @Test
-  void l8_aReopenedSegmentShouldBeSealedWithTheChecksumOfTheWholeFile() throws IOException {
+  void l8_aReopenedSegmentShouldGetAWholeFileChecksum() throws IOException {
     new SplittableRandom(7).nextBytes(bytes);
     LogFixture first = LogFixture.fresh();
     first.writer.write(ByteBuffer.wrap(bytes, 0, 100));

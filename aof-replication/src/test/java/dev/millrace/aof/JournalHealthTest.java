@@ -22,13 +22,13 @@ class JournalHealthTest {
   }
 
   @Test
-  void aStepShouldBeRetriedIfItsFileWasDeletedExternally() throws IOException {
+  void shouldRetryAfterAFileIsDeletedExternally() throws IOException {
     runStepThatMissesItsFile(1);
     assertThat(attempts).hasValue(2);
   }
 
   @Test
-  void aFileThatStaysMissingShouldFailTheStep() {
+  void shouldFailIfAFileStaysMissing() {
     assertThatThrownBy(() -> runStepThatMissesItsFile(Integer.MAX_VALUE))
         .isInstanceOf(NoSuchFileException.class);
   }

@@ -158,7 +158,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldFsyncOncePerBatchUnderAlways() {
+  void shouldFsyncOncePerBatchWithAppendfsyncAlways() {
     log.configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.ALWAYS));
     int before = store.syncs;
     int events = 500;
@@ -173,7 +173,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldBufferWritesWhileTheDiskIsFullAndResumeWhenSpaceIsFreed() throws IOException {
+  void shouldBufferWritesWhileTheDiskIsFull() throws IOException {
     store.setCapacity(store.used() + 4000);
     while (stream.end() < 20_000) {
       append(stream.next());
@@ -208,7 +208,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldDeleteSegmentsRetainedOnlyForReplicasWhenTheDiskIsFull() throws IOException {
+  void shouldDeleteOldSegmentsWhenTheDiskIsFull() throws IOException {
     writeSegmentsAndBase();
     Pin pin = Check.present(log.pin(0), "held");
     store.setCapacity(store.used());
@@ -223,7 +223,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldReserveDiskSpaceForABaseInProgress() throws IOException {
+  void shouldReserveDiskSpaceForASnapshotInProgress() throws IOException {
     append(stream.next());
     control(StreamEvent.Kind.BASE_CUT, "");
     drain();
@@ -246,7 +246,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldKeepWritingAndAdoptBasesWhenTheLedgerHasNoSpace() throws IOException {
+  void shouldKeepWritingWhenTheLedgerHasNoSpace() throws IOException {
     ledger.full = true;
     writeSegmentsAndBase();
     ReplicationHistory fork =
@@ -292,7 +292,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldNotRetryOrAdvanceTheDurableOffsetAfterAFailedFsync() {
+  void shouldTreatAFailedFsyncAsFatal() {
     append(stream.next());
     control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) offset -> {});
     drain();
@@ -315,7 +315,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldRewriteDataAfterFsyncFailsWithEnospcBeforeReportingItDurable() throws IOException {
+  void shouldRewriteDataAfterFsyncFailsWithEnospc() throws IOException {
     for (FsyncPolicy policy : List.of(FsyncPolicy.ALWAYS, FsyncPolicy.EVERYSEC)) {
       log.configure(LogFixture.OPTIONS.withFsync(policy));
       append(stream.add(TestStream.select(0)));
@@ -344,7 +344,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldFailIfDataLostByAFailedFsyncIsNoLongerInTheBacklog() {
+  void shouldFailIfUnsyncedDataCannotBeRewritten() {
     log.configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.NO));
     long before = durable.get();
     store.syncFindsNoRoom = name -> name.startsWith("stream-");
@@ -397,7 +397,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldHandOverFromFilesToMemoryAtTheExactByte() throws IOException {
+  void aTransferShouldSwitchFromDiskToBacklogWithoutGaps() throws IOException {
     append(stream.add(TestStream.select(0)));
     for (int i = 0; i < 400; i++) {
       append(stream.next());

@@ -129,7 +129,7 @@ class LedgerLossTest {
   }
 
   @Test
-  void shouldInvalidateTheLedgerIfAFullDiskPreventsRecordingATruncation() throws IOException {
+  void shouldInvalidateTheLedgerIfATruncationCannotBeRecorded() throws IOException {
     Path log = parent.resolve("log");
     FileSegmentStore files = new FileSegmentStore(log);
     AtomicLong room = new AtomicLong(Long.MAX_VALUE);

@@ -70,7 +70,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_twoMastersStartedFromCopiesOfOneAofShouldGetDifferentIds() throws IOException {
+  void l5_clonedMastersShouldGetDifferentReplicationIds() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     SegmentedLog one = reopen(fixture.store.copy(), fixture.ledger.reopened());
@@ -102,7 +102,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_writesAfterACleanStopShouldNotExtendTheOldHistoryIfTheirIdIsLost() throws IOException {
+  void l5_lostLedgerRecordsShouldNotExtendAnOldHistory() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -116,7 +116,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_aTornTailShouldNotHideTheCleanStopBeforeIt() throws IOException {
+  void l5_aTornWriteShouldNotExtendAnOldHistory() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -129,7 +129,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_aNewHistoryStartsAtTheRecoveredOffsetAfterAnUncleanStop() throws IOException {
+  void l5_crashRecoveryShouldStartANewReplicationHistory() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentedLog log = reopen(fixture.store.copy(), fixture.ledger.reopened());
     ReplicationHistory before = fixture.log.history();
@@ -140,7 +140,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldTakeANewIdAfterACrashThatFollowsACleanStart() throws IOException {
+  void shouldDetectACrashAfterACleanRestart() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     MemoryLedger ledger = fixture.ledger.reopened();
@@ -166,7 +166,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldTruncateATornTailToTheLastCompleteUnit() throws IOException {
+  void shouldTruncateATornTailToACommandBoundary() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     String last = fixture.lastSegment();
     byte[] whole = fixture.store.get(last);
@@ -207,7 +207,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldDetectAnyBitFlipInASealedSegmentAndReportItsLocation() throws IOException {
+  void shouldDetectAnyBitFlipInASealedSegment() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentInfo sealed = fixture.log.segments().get(1);
     byte[] whole = fixture.store.get(sealed.name().fileName());
@@ -243,7 +243,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldLoadTheRestOfAnAofThatLostItsFsyncedTail() throws IOException {
+  void shouldLoadAnAofTruncatedAfterFsync() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     String last = fixture.lastSegment();
@@ -340,7 +340,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldDeleteOldSegmentsThatAGapSeparatesFromTheAof() throws IOException {
+  void shouldDeleteOldSegmentsBeforeAGap() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     try (BaseDraft draft = fixture.log.drafts().newBase(fixture.log.openSegmentStart(), 0)) {
       draft.write(ByteBuffer.wrap(new byte[10]));
@@ -353,7 +353,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldRebuildALostLedgerAndRejectMalformedCommands() throws IOException {
+  void shouldRebuildALostLedgerOnlyFromValidSegments() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentedLog log = reopen(fixture.store.copy(), lost());
     assertThat(log.recovery().report()).anyMatch(line -> line.contains("ledger is missing"));
@@ -429,7 +429,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l2_aStartWithoutAManifestShouldFsyncTheSegmentsThatWereProvisional() throws IOException {
+  void l2_recoveryWithoutAManifestShouldFsyncTheSegments() throws IOException {
     LogFixture killed = LogFixture.threeSegments(stream);
     killed.write(stream.next());
     killed.store.create(new SegmentName(stream.end()).fileName()).close();
@@ -444,7 +444,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldListASegmentThatTheManifestDoesNotListYet() throws IOException {
+  void shouldAddAnUnlistedSegmentToTheManifest() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     crashDuring(fixture, "rename temp_");
     MemoryStore store = fixture.store.copy();
@@ -548,7 +548,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldNotRecoverFromAnAofKeptForReplicasOnly() throws IOException {
+  void shouldNotLoadAReplicationOnlyAof() throws IOException {
     MemoryStore store = new MemoryStore();
     MemoryLedger ledger = new MemoryLedger(List.of());
     ReplicationHistory history =
@@ -566,7 +566,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldRecoverAfterTruncationAtTheReportedOffset() throws IOException {
+  void shouldRecoverAfterTruncationAtTheCorruptOffset() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentInfo middle = fixture.log.segments().get(1);
     MemoryStore store = fixture.store.copy();

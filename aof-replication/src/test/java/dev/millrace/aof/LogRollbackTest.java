@@ -77,7 +77,7 @@ class LogRollbackTest {
   /** The divergence point lies in the middle or last segment, either at its start or inside it. */
   @ParameterizedTest
   @ValueSource(strings = {"last", "middle", "start of last", "start of middle"})
-  void shouldTruncateAtTheDivergencePointAndSaveTheDiscardedWrites(String where)
+  void shouldMoveDivergedWritesOutOfTheAof(String where)
       throws IOException {
     LogFixture fixture = written(3);
     long last = fixture.log.segments().get(2).range().start();
@@ -122,7 +122,7 @@ class LogRollbackTest {
   }
 
   @Test
-  void shouldLeaveTheAofUnchangedIfThereIsNoSpaceToSaveDiscardedWrites() throws IOException {
+  void shouldLeaveTheAofUnchangedOnAFullDisk() throws IOException {
     LogFixture fixture = written(1);
     stop(fixture);
     ForkPoint fork = forkIn(fixture, stream.end() - 200);

@@ -92,7 +92,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_unverifiedZerosShouldBeKeptAndReportedUntilTheMarkerIsDeleted() throws IOException {
+  void l5_unverifiedZerosShouldCauseAPersistentWarning() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long command = stream.end();
     fixture.write(stream.add(LONG_SET));
@@ -118,7 +118,7 @@ class LostSectorTest {
   }
 
   @Test
-  void zerosThatAClientWroteShouldNotHideALaterLostSector() throws IOException {
+  void aZeroFilledValueShouldNotHideLaterCorruption() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long first = stream.end();
     fixture.write(stream.add(ZEROS_SET));
@@ -146,7 +146,7 @@ class LostSectorTest {
   }
 
   @Test
-  void writesShouldEndAtSectorOrUnitBoundariesNotAtBacklogBlockBoundaries() throws IOException {
+  void partialWritesShouldEndAtSectorBoundaries() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     fixture.write(stream.add(TestStream.select(0)));
     fixture.writer.roll(0);

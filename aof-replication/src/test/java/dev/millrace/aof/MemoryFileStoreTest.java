@@ -28,7 +28,7 @@ class MemoryFileStoreTest {
   private long millis = 1_000_000;
 
   @Test
-  void l7_retainsOnlyFilesThatAReaderHasPinned() throws IOException {
+  void l7_retainsOnlyFilesThatAReaderNeeds() throws IOException {
     ReplicationHistory history =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(1)));
     SegmentedLog log =

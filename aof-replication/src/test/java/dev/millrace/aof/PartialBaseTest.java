@@ -42,7 +42,7 @@ class PartialBaseTest {
   }
 
   @Test
-  void aPowerCutCostsAtMostWhatFollowedTheLastFsync() throws IOException {
+  void aPowerFailureLosesOnlyUnsyncedData() throws IOException {
     PartialBase partial = PartialBase.createIn(store, base);
     for (int end = FSYNC_BYTES + 1; end < content.length; end += 61_111) {
       append(partial, end);
@@ -56,7 +56,7 @@ class PartialBaseTest {
   }
 
   @Test
-  void l5_theChecksumCoversWhatEarlierConnectionsBrought() throws IOException {
+  void l5_theChecksumAlsoCoversDataReceivedBeforeResuming() throws IOException {
     PartialBase partial = PartialBase.createIn(store, base);
     append(partial, 1000);
     store.decay(store.list().getFirst(), 10);
@@ -67,7 +67,7 @@ class PartialBaseTest {
   }
 
   @Test
-  void aFileThatWouldFillTheDiskDeletesItself() throws IOException {
+  void theFileIsDeletedBeforeTheDiskFillsUp() throws IOException {
     store.setCapacity(3 << 20);
     PartialBase partial = PartialBase.createIn(store, base);
 
@@ -78,7 +78,7 @@ class PartialBaseTest {
   }
 
   @Test
-  void aFileThatAnotherProgramDeletedIsNotOffered() throws IOException {
+  void anExternallyDeletedFileIsNotResumed() throws IOException {
     PartialBase partial = PartialBase.createIn(store, base);
     store.delete(store.list().getFirst());
 
@@ -87,7 +87,7 @@ class PartialBaseTest {
   }
 
   @Test
-  void l7_aDirectoryHoldsOneAtMost() throws IOException {
+  void l7_aDirectoryHoldsAtMostOnePartialSnapshot() throws IOException {
     PartialBase.createIn(store, base).close();
     PartialBase.createIn(store, identityOf(new byte[10], random)).close();
 
@@ -95,7 +95,7 @@ class PartialBaseTest {
   }
 
   @Test
-  void theCleanupOfAStartLeavesItAndItBecomesTheBaseWithItsChecksum() throws IOException {
+  void aPartialSnapshotCanBeCompletedAfterARestart() throws IOException {
     try (PartialBase partial = PartialBase.createIn(store, base)) {
       append(partial, 2 * FSYNC_BYTES + 1);
     }

@@ -33,7 +33,7 @@ class PowerCutTest {
 
   @ParameterizedTest
   @ValueSource(longs = 0)
-  void shouldRecoverAValidPrefixWithAllDurableDataAfterAnyPowerCut(long seed) throws IOException {
+  void shouldRecoverAllDurableDataAfterAnyPowerFailure(long seed) throws IOException {
     cutPowerEverywhere(seed);
   }
 
@@ -45,7 +45,7 @@ class PowerCutTest {
   }
 
   @Test
-  void shouldRewriteDataAtStartupIfItsFsyncFailedBeforeTheCrash() throws IOException {
+  void startupShouldRewriteDataAfterAFailedFsync() throws IOException {
     TestStream units = new TestStream(1);
     LogFixture fixture = LogFixture.fresh();
     fixture.write(units.add(TestStream.select(0)));

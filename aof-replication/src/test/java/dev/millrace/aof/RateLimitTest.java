@@ -63,7 +63,7 @@ class RateLimitTest {
   }
 
   @Test
-  void shouldUseSmallStepsUnderALowLimit() {
+  void shouldSendSmallChunksAtALowRateLimit() {
     rate.set(1600);
     assertThat(limit.step(MEGABYTE)).isEqualTo(100);
     assertThat(limit.step(60)).isEqualTo(60);

@@ -111,7 +111,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldReadTheWholeLedgerWhileARestartRemovesItsOldGeneration() throws Exception {
+  void theLedgerShouldStayReadableDuringRestarts() throws Exception {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
@@ -167,7 +167,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldInspectALiveAofAndLocateTheFirstCorruption() throws IOException {
+  void inspectionShouldLocateTheFirstCorruption() throws IOException {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
@@ -233,7 +233,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldRefuseAReplicaOnlyAofInTheDirectoryOfAPersistentAof() throws IOException {
+  void aTemporaryAofShouldNotOverwriteAPersistentAof() throws IOException {
     SegmentedLog log = open();
     stop(log, new DirectWriter(log));
     assertThatThrownBy(() ->

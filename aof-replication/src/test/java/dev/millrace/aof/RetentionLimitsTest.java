@@ -99,20 +99,20 @@ class RetentionLimitsTest {
 
   @ParameterizedTest
   @CsvSource({"1, 1024", "512, 1024", "1024, 2048", "2400, 4800"})
-  void theDefaultShouldKeepTwiceTheBaseAndAtLeastAGigabyte(long baseMb, long keptMb) {
+  void defaultRetentionShouldScaleWithTheSnapshotSize(long baseMb, long keptMb) {
     Volume volume = afterTwoBases(AUTO, 100 * GB, baseMb * MB);
     assertThat(volume.heldBytes()).isEqualTo(keptMb * MB);
     assertThat(volume.bases).as("the former base takes nothing of that").hasSize(2);
   }
 
   @Test
-  void anExplicitSizeShouldIncludeTheOldBaseAndNotScaleWithTheNewest() {
+  void oldSnapshotsShouldCountTowardAnExplicitRetentionSize() {
     LogOptions explicit = AUTO.withRetention(3 * GB, Long.MAX_VALUE);
     assertThat(afterTwoBases(explicit, 100 * GB, 2 * GB).heldBytes()).isEqualTo(GB);
   }
 
   @Test
-  void onASmallVolumeTheDefaultShouldKeepHalfOfTheFreeSpaceAndNoFormerBase() {
+  void defaultRetentionShouldUseAtMostHalfTheFreeSpace() {
     Volume volume = new Volume(AUTO, 8 * GB);
     for (int i = 0; i < 5; i++) {
       volume.write(GB);
@@ -124,7 +124,7 @@ class RetentionLimitsTest {
   }
 
   @Test
-  void theHeadroomShouldBeTheRemainingRetentionSizeAndTime() {
+  void shouldReportTheRemainingRetentionSizeAndTime() {
     Volume volume =
         afterTwoBases(AUTO.withRetention(LogOptions.AUTO_RETENTION, 60_000), 100 * GB, 2 * GB);
     Segment segment = volume.segments.getLast();
@@ -135,7 +135,7 @@ class RetentionLimitsTest {
   }
 
   @Test
-  void aSegmentShouldStayWhileItHasHeadroom() {
+  void shouldNotDeleteASegmentEarlierThanPredicted() {
     int deleted = 0;
     for (long seed = 0; seed < 200; seed++) {
       SplittableRandom random = new SplittableRandom(seed);

@@ -52,7 +52,7 @@ class RetentionTest {
   }
 
   @Test
-  void shouldKeepAFollowersUnreadSegmentsWhileTheVolumeHasSpace() throws IOException {
+  void shouldKeepUnreplicatedSegmentsWhileDiskSpaceLasts() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     long second = fixture.log.segments().get(1).range().start();
@@ -70,7 +70,7 @@ class RetentionTest {
   }
 
   @Test
-  void aBaseThatDoesNotFitShouldFailBeforeTheVolumeIsFull() throws IOException {
+  void anOversizedSnapshotShouldFailBeforeFillingTheDisk() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS);
     fixture.store.setCapacity(fixture.store.used() + (4 << 20));
@@ -86,7 +86,7 @@ class RetentionTest {
   }
 
   @Test
-  void shouldLimitHistoryForReplicasToTheVolumesFreeSpace() throws IOException {
+  void shouldLimitRetainedHistoryByFreeDiskSpace() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS);
     adoptBase(fixture, stream.end());
@@ -108,7 +108,7 @@ class RetentionTest {
   }
 
   @Test
-  void anOldBaseShouldBeKeptWhileItFitsInTheRetentionSize() throws IOException {
+  void shouldKeepAnOldSnapshotWithinTheRetentionSize() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture =
         new LogFixture(
@@ -155,7 +155,7 @@ class RetentionTest {
   }
 
   @Test
-  void l3_aSlowReaderShouldLoseItsPinAndGetAnErrorWhenTheVolumeIsFull() throws IOException {
+  void l3_aFullDiskShouldAbortASlowTransfer() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     SegmentSource slow = Check.present(fixture.log.openTransfer(0), "held");
@@ -172,7 +172,7 @@ class RetentionTest {
   }
 
   @Test
-  void l3_anInternalPinShouldNotBeRevokedWhenTheVolumeIsFull() throws IOException {
+  void l3_segmentsInInternalUseShouldSurviveAFullDisk() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     Pin own = Check.present(fixture.log.pin(0), "held");
@@ -188,7 +188,7 @@ class RetentionTest {
   }
 
   @Test
-  void shouldFreeSpaceByDeletingTheOldBaseBeforeRevokingAReplicasPin() throws IOException {
+  void shouldDeleteOldSnapshotsBeforeAbortingATransfer() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS.withBasesKept(2));
     Pin replica = Check.present(fixture.log.pinForReader(0), "held");
@@ -208,7 +208,7 @@ class RetentionTest {
   }
 
   @Test
-  void retentionForAnAbsentReplicaShouldCountOnlyBytesSinceItDisconnected() throws IOException {
+  void retentionForAnAbsentReplicaShouldCountFromTheDisconnect() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogOptions.DEFAULTS.withRetention(50, Long.MAX_VALUE));
     fixture.log.claim(List.of(Claim.connectedAt(1)));
@@ -229,7 +229,7 @@ class RetentionTest {
   }
 
   @Test
-  void aStartShouldKeepOldSegmentsUntilItsReplicasAreKnown() throws IOException {
+  void shouldNotDeleteOldSegmentsDuringStartup() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS);
     adoptBase(fixture, stream.end());
@@ -243,7 +243,7 @@ class RetentionTest {
   }
 
   @Test
-  void l3_randomPinsAndTransfersNeverLoseTheirSegments() throws IOException {
+  void l3_segmentsInUseSurviveRandomOperations() throws IOException {
     for (long seed = 0; seed < 40; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       TestStream stream = new TestStream(seed);
@@ -306,7 +306,7 @@ class RetentionTest {
   }
 
   @Test
-  void l4_aBaseBeingWrittenPinsTheAofAtItsOffset() throws IOException {
+  void l4_segmentsAfterAnUnfinishedSnapshotAreKept() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     long first = fixture.log.segments().get(1).range().start();

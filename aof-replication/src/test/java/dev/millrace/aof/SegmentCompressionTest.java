@@ -47,7 +47,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void onlySegmentsBeforeTheNewestBaseAreCompressed() throws IOException {
+  void onlySegmentsBeforeTheNewestSnapshotAreCompressed() throws IOException {
     segment(SMALL);
     assertThat(log.compression().hasWork()).isFalse();
     base();
@@ -62,7 +62,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void l1_aSourceReadsPlainAndCompressedSegmentsFromAnyOffset() throws IOException {
+  void l1_plainAndCompressedSegmentsAreReadableFromAnyOffset() throws IOException {
     compressedHistory(LARGE);
     for (SegmentedLog each : List.of(log, reopen(store.copy()))) {
       for (long from : new long[] {0, 1, FRAME - 1, FRAME, LARGE, stream.end() - 1}) {
@@ -74,7 +74,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void storedFramesAreWholeCommittedAndReadableByTheZstdProgram(@TempDir Path directory)
+  void storedFramesAreReadableByTheZstdCli(@TempDir Path directory)
       throws Exception {
     compressedHistory(LARGE);
     long end = log.segments().getFirst().range().end();
@@ -134,7 +134,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void anIncompressibleSegmentStaysPlainAndIsTriedOnce() throws IOException {
+  void anIncompressibleSegmentIsNotRetried() throws IOException {
     byte[] value = new byte[20_000];
     new SplittableRandom(1).nextBytes(value);
     fixture.write(stream.add(TestStream.command("SET", "k", new String(value, ISO_8859_1))));
@@ -187,7 +187,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void retentionDoesNotWaitForAConversion() throws IOException {
+  void retentionCanDeleteASegmentDuringCompression() throws IOException {
     segment(SMALL);
     base();
     log.configure(OPTIONS.withRetention(0, Long.MAX_VALUE));
@@ -205,7 +205,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void retentionAndItsEstimatesCountStoredBytes() throws IOException {
+  void retentionCountsTheCompressedSize() throws IOException {
     long limit = 100_000;
     log.configure(OPTIONS.withBasesKept(1).withRetention(limit, Long.MAX_VALUE));
     for (int i = 0; i < 100; i++) {
@@ -264,7 +264,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void aTruncatedFileIsReportedAndLaterHistoryIsKept() throws IOException {
+  void segmentsAfterATruncatedFileAreKept() throws IOException {
     compressedHistory(SMALL);
     SegmentInfo second = log.segments().get(1);
     String name = second.name().compressedFileName();
@@ -282,7 +282,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void anIncompletePlainCopyDoesNotReplaceItsCompressedSegment() throws IOException {
+  void recoveryDiscardsAPartlyDecompressedCopy() throws IOException {
     compressedHistory(SMALL);
     MemoryStore disk = store.copy();
     disk.put(FIRST.fileName(), Arrays.copyOf(stream.bytes(), 200));
@@ -292,7 +292,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void l5_filesThatAnOlderReleaseLeftFromAnotherHistoryAreRemoved() throws IOException {
+  void l5_compressedSegmentsOfAnotherHistoryAreRemoved() throws IOException {
     compressedHistory(SMALL);
     // Simulate a full sync by an older release, which leaves the compressed files behind. The new
     // AOF happens to start where those files end.
@@ -317,7 +317,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void recoveryFromTheOldBaseDecompressesTheSegmentsAfterIt() throws IOException {
+  void recoveryFromAnOlderSnapshotDecompressesLaterSegments() throws IOException {
     compressedHistory(SMALL);
     MemoryStore disk = withoutNewestBase();
 
@@ -331,7 +331,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void aCorruptSegmentBlocksRecoveryFromTheOldBaseUntilTruncated() throws IOException {
+  void aCorruptSegmentBlocksRecoveryFromAnOlderSnapshot() throws IOException {
     compressedHistory(SMALL);
     SegmentName second = log.segments().get(1).name();
     store.decay(second.compressedFileName(), 100);
@@ -345,7 +345,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void truncationInsideACompressedSegmentDecompressesIt() throws IOException {
+  void truncationWorksInsideACompressedSegment() throws IOException {
     compressedHistory(SMALL);
     long offset = log.segments().get(1).range().start() + 1000;
 
@@ -355,7 +355,7 @@ class SegmentCompressionTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1000})
-  void aRollbackIntoACompressedSegmentSurvivesAPowerCutAtAnyStep(int afterBase) throws IOException {
+  void aRollbackIntoACompressedSegmentIsCrashSafe(int afterBase) throws IOException {
     compressedHistory(SMALL);
     long end = stream.boundaryBefore(log.bases().getLast().offset() + afterBase);
     fixture.writer.finish(0);

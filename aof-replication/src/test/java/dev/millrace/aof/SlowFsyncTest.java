@@ -104,7 +104,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void anIdleJournalShouldWakeOftenOnlyUntilEverythingIsDurable() throws Exception {
+  void shouldPollLessOftenOnceEverythingIsDurable() throws Exception {
     append(stream.add(TestStream.select(0)));
     assertThat(journal.idleNanos()).as("before the fsync").isLessThan(SECOND_NANOS / 10);
 
@@ -118,7 +118,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void shouldLoseNothingThatWasWrittenWhenTheProcessIsKilled() throws Exception {
+  void writtenDataShouldSurviveAProcessKill() throws Exception {
     fill(5);
 
     MemoryStore left = store.copy();
@@ -129,7 +129,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void shouldFsyncAtTheNextStartWhatAKilledProcessLeftInThePageCache() throws Exception {
+  void recoveryShouldFsyncDataLeftInThePageCache() throws Exception {
     fill(5);
     journal.onShutdown();
 
@@ -146,7 +146,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void shouldCatchUpOnAllWaitingSegmentsInOneCycle() throws Exception {
+  void shouldFsyncAllPendingSegmentsInOnePass() throws Exception {
     fill(5);
     int before = store.syncs;
 
@@ -158,7 +158,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void l7_shouldWaitForTheDiskWhenTooManySegmentsAreNotDurable() throws Exception {
+  void l7_shouldBlockWhenTooManySegmentsAwaitFsync() throws Exception {
     fill(Journal.UNSYNCED_SEGMENTS_MAX + 1);
     assertThat(log.durableOffset()).isZero();
 
@@ -208,7 +208,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void shouldTreatSegmentsAfterATornOneAsPartOfTheTornTail() throws Exception {
+  void shouldDiscardSegmentsAfterATornSegment() throws Exception {
     fill(3);
     MemoryStore left = store.copy();
     String second = log.segments().get(1).name().fileName();
@@ -227,7 +227,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void shouldRefuseAShortSegmentThatWasFsyncedEvenIfTheManifestIsOld() throws Exception {
+  void aStaleManifestShouldNotHideLostFsyncedData() throws Exception {
     String manifest = Manifest.fileName(LogFixture.OPTIONS.name());
     byte[] old = store.get(manifest);
     fill(3);

@@ -37,7 +37,7 @@ class StartOnFullDiskTest {
   }
 
   @Test
-  void l2_dataReportedDurableAtStartupOnAFullDiskShouldSurviveAPowerCut() throws IOException {
+  void l2_recoveredDataShouldSurviveAPowerFailure() throws IOException {
     LogFixture killed = LogFixture.threeSegments(stream);
     killed.write(stream.next());
     killed.store.setCapacity(killed.store.used());

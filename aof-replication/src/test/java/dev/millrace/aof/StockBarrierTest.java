@@ -23,7 +23,7 @@ class StockBarrierTest {
   }
 
   @Test
-  void itShouldStandFromTheFirstWriteToAnUnlistedSegmentUntilThatIsListed() throws IOException {
+  void shouldBlockRedisWhileTheManifestLacksASegment() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.deferred.roll(0);
     assertThat(manifest(fixture.store)).doesNotContain("/");
@@ -36,7 +36,7 @@ class StockBarrierTest {
   }
 
   @Test
-  void aMisreadSegmentShouldKeepItAcrossRollsAndStartsUntilABaseFollows() throws IOException {
+  void incompatibleDataShouldBlockRedisUntilTheNextSnapshot() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long misread = fixture.log.openSegmentStart();
     fixture.log.stockBarrier().misreadAt(misread);
@@ -54,7 +54,7 @@ class StockBarrierTest {
   }
 
   @Test
-  void aStartShouldRemoveWhateverAPowerCutHasLeftOfALine() throws IOException {
+  void startupShouldRemoveAPartlyWrittenManifestLine() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     String whole = manifest(fixture.store);
     String line = Manifest.UNLISTED_LINE;

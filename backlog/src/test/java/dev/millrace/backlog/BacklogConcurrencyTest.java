@@ -222,7 +222,7 @@ class BacklogConcurrencyTest {
   }
 
   @Test
-  void shouldUnmapEachBlockOnceWhenReadersAndTheBacklogCloseAtTheSameTime() throws Exception {
+  void shouldUnmapEachBlockOnceOnConcurrentClose() throws Exception {
     long mapped = BlockMemory.mappedBytes();
     try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
       for (int round = 0; round < 300; round++) {

@@ -16,7 +16,7 @@ class BacklogLawsTest {
   private static final int BLOCK = 4096;
 
   @Test
-  void l2_readersGetEveryByteOnceAndNothingPastThePublishedOffset() {
+  void l2_readersGetEachPublishedByteExactlyOnce() {
     try (Backlog backlog = new Backlog(1234, 50 * BLOCK, BLOCK, 100 * BLOCK);
         BacklogReader reader = requireNonNull(backlog.openReader(1234))) {
       long expected = 1234;
@@ -35,7 +35,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l2_aHoldCannotPassThePublishedOffsetNorGoBack() {
+  void l2_advancingAHoldRejectsUnpublishedOrEarlierOffsets() {
     try (Backlog backlog = new Backlog(100, 0, BLOCK, BLOCK);
         Hold hold = backlog.hold(100)) {
       BacklogTest.fill(backlog, 50);
@@ -109,7 +109,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l7_aSlowHoldMakesTheWriterStopAtTheLimit() {
+  void l7_aSlowConsumerStopsWritesAtTheMemoryLimit() {
     try (Backlog backlog = new Backlog(0, 4 * BLOCK, BLOCK, 12 * BLOCK);
         Hold journal = backlog.hold(0)) {
       int appended = 0;
@@ -130,7 +130,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l7_trimsToTheLimitBeforeAcceptingWritesAfterAHoldCatchesUp() {
+  void l7_anOversizedBacklogIsTrimmedBeforeWritesResume() {
     try (Backlog backlog = new Backlog(0, 0, BLOCK, 12 * BLOCK);
         Hold journal = backlog.hold(0)) {
       BacklogTest.fill(backlog, 40 * BLOCK);
@@ -148,7 +148,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l7_oneCommandLargerThanTheLimitWaitsOnlyForTheHolds() {
+  void l7_anOversizedCommandIsAcceptedOnceConsumersCatchUp() {
     try (Backlog backlog = new Backlog(0, 4 * BLOCK, BLOCK, 12 * BLOCK);
         Hold journal = backlog.hold(0)) {
       assertThat(backlog.hasRoom(100 * BLOCK)).isTrue();
@@ -161,7 +161,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l7_trimmedBlocksThatAreStillReferencedCountTowardTheLimit() {
+  void l7_trimmedButReferencedBlocksCountTowardTheMemoryLimit() {
     try (Backlog backlog = new Backlog(0, 0, BLOCK, 4 * BLOCK)) {
       List<BlockSlice> slices = new ArrayList<>();
       BacklogReader reader = requireNonNull(backlog.openReader(0));

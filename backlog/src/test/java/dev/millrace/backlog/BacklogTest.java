@@ -70,7 +70,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldStopAtTheLimitOffset() {
+  void shouldNotReadPastTheRequestedEndOffset() {
     try (Backlog backlog = new Backlog(0, 10 * BLOCK, BLOCK, 20 * BLOCK);
         BacklogReader reader = requireNonNull(backlog.openReader(0))) {
       append(backlog, "abcdef");
@@ -86,7 +86,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldAppendFromSegmentAddressAndArrayAlike() {
+  void shouldAppendTheSameBytesThroughEveryOverload() {
     byte[] text = "0123456789".repeat(1000).getBytes(US_ASCII);
     try (Backlog backlog = new Backlog(77, 100 * BLOCK, BLOCK, 200 * BLOCK);
         Arena arena = Arena.ofConfined()) {
@@ -124,7 +124,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldTrimGraduallyWhenLessIsRetained() {
+  void shouldTrimGraduallyWhenRetentionIsLowered() {
     try (Backlog backlog = new Backlog(0, 64 * BLOCK, BLOCK, 128 * BLOCK)) {
       fill(backlog, 64 * BLOCK);
       backlog.publish();
@@ -160,7 +160,7 @@ class BacklogTest {
   }
 
   @Test
-  void shouldGrowTheIndexWhenTheWindowGrows() {
+  void shouldGrowTheBlockIndexWithTheBacklog() {
     try (Backlog backlog = new Backlog(3 * BLOCK, 0, BLOCK, 2 * BLOCK);
         Hold hold = backlog.hold(3 * BLOCK)) {
       fill(backlog, 100 * BLOCK);

@@ -26,27 +26,27 @@ class ForkPointTest {
   }
 
   @Test
-  void anOldMasterShouldDivergeAtItsSuccessorsPromotionOffset() {
+  void anOldMasterShouldDivergeAtTheFailoverOffset() {
     ReplicationHistory successor = own(B, new Earlier(A, 100));
     assertThat(ForkPoint.of(own(A), 150, successor, 400)).isEqualTo(new ForkPoint(A, 100));
   }
 
   @Test
-  void aRestartWithoutWritesShouldNotHideThePreviousId() {
+  void shouldFindTheDivergencePointAcrossRestartsWithoutWrites() {
     ReplicationHistory restarted = own(C, new Earlier(A, 150));
     ReplicationHistory successor = own(D, new Earlier(B, 100), new Earlier(A, 100));
     assertThat(ForkPoint.of(restarted, 150, successor, 100)).isEqualTo(new ForkPoint(A, 100));
   }
 
   @Test
-  void aReplicaAheadOfAPromotedSiblingShouldDivergeAtThePromotionOffset() {
+  void aReplicaAheadOfTheNewMasterShouldDivergeAtFailover() {
     ReplicationHistory ahead = ReplicationHistory.ofMaster(A);
     assertThat(ForkPoint.of(ahead, 130, own(B, new Earlier(A, 120)), 500))
         .isEqualTo(new ForkPoint(A, 120));
   }
 
   @Test
-  void aServerThatLostItsTailShouldDivergeAtItsEndOffset() {
+  void aTruncatedStreamShouldDivergeAtTheTruncationOffset() {
     assertThat(ForkPoint.of(own(C, new Earlier(A, 80)), 80, own(B, new Earlier(A, 100)), 200))
         .isEqualTo(new ForkPoint(A, 80));
   }
@@ -58,7 +58,7 @@ class ForkPointTest {
   }
 
   @Test
-  void aRollbackShouldKeepOnlyTheCommonHistoryAndAdoptItsId() {
+  void aRollbackShouldKeepOnlyTheCommonHistory() {
     ReplicationHistory went =
         own(C, new Earlier(A, 150), new Earlier(D, 40)).backAt(new ForkPoint(A, 100));
     assertThat(went.id()).isEqualTo(A);
@@ -122,14 +122,14 @@ class ForkPointTest {
    */
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
-  void l5_theDivergencePointShouldEndTheCommonPrefixOfRandomHistories(int steps) {
+  void l5_shouldFindTheDivergencePointOfRandomHistories(int steps) {
     simulate(steps, 0, STEPS / steps / 4);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
   @Tag("long")
-  void l5_theDivergencePointShouldEndTheCommonPrefixWithMoreSeeds(int steps) {
+  void l5_shouldFindTheDivergencePointWithMoreSeeds(int steps) {
     simulate(steps, STEPS / steps / 4, STEPS / steps);
   }
 

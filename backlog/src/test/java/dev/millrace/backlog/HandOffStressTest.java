@@ -22,7 +22,7 @@ class HandOffStressTest {
   private static final int TESTS = 6;
 
   @Test
-  void noForbiddenOutcomeIsSeenInAnyHandOff(@TempDir Path directory)
+  void shouldPassAllJcstressTests(@TempDir Path directory)
       throws IOException, InterruptedException {
     Path log = directory.resolve("log");
     List<String> command = new ArrayList<>();

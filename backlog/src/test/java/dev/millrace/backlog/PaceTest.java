@@ -24,7 +24,7 @@ class PaceTest {
 
   @Test
   @Tag("long")
-  void shouldIgnoreSignalsDuringANapThenSleepUntilWoken() throws Exception {
+  void shouldIgnoreSignalsDuringTheBatchingDelay() throws Exception {
     pace.napNanos(SECOND / 5);
     AtomicLong tookNanos = new AtomicLong();
     AtomicLong reached = new AtomicLong(-1);
@@ -55,14 +55,14 @@ class PaceTest {
   }
 
   @Test
-  void shouldNotNapWhileEventsAreAvailable() throws Exception {
+  void shouldNotSleepWhileEventsAreAvailable() throws Exception {
     pace.napNanos(60 * SECOND);
     ring.publish(ring.next());
     assertThat(pace.waitFor(0)).isZero();
   }
 
   @Test
-  void shouldThrowWithoutNappingWhenAlerted() throws Exception {
+  void shouldThrowImmediatelyWhenAlerted() throws Exception {
     pace.napNanos(60 * SECOND);
     pace.alert();
     assertThat(pace.isAlerted()).isTrue();
@@ -86,7 +86,7 @@ class PaceTest {
   }
 
   @Test
-  void shouldEndTheNapWhenHurryIsCalled() throws Exception {
+  void shouldEndTheBatchingDelayOnRequest() throws Exception {
     pace.napNanos(60 * SECOND);
     AtomicLong reached = new AtomicLong(-1);
     Thread waiter =
@@ -109,7 +109,7 @@ class PaceTest {
   }
 
   @Test
-  void shouldTimeOutWhenIdleWithoutNappingBetweenTwoTimeouts() throws Exception {
+  void shouldSkipTheBatchingDelayAfterAnIdleTimeout() throws Exception {
     pace.timeOutAfter(() -> 1000);
     assertThatThrownBy(() -> pace.waitFor(0)).isInstanceOf(TimeoutException.class);
     pace.napNanos(600 * SECOND);
@@ -120,7 +120,7 @@ class PaceTest {
   }
 
   @Test
-  void shouldRefuseANegativeNap() {
+  void shouldRefuseANegativeDelay() {
     assertThatThrownBy(() -> pace.napNanos(-1)).hasMessageContaining("cannot nap -1");
   }
 }

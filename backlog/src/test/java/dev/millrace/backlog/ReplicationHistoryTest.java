@@ -20,7 +20,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldCoverItsOwnIdAtAnyOffset() {
+  void shouldAcceptTheCurrentIdAtAnyOffset() {
     ReplicationHistory history = ReplicationHistory.startingWith(A);
     assertThat(history.covers(A, 0)).isTrue();
     assertThat(history.covers(A, Long.MAX_VALUE)).isTrue();
@@ -28,7 +28,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldCoverThePreviousIdUpToTheDivergencePoint() {
+  void shouldAcceptThePreviousIdUpToTheDivergencePoint() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 1000);
     assertThat(history).isEqualTo(own(B, new Earlier(A, 1000)));
     // A replica with exactly the 1000 common bytes asks for byte 1001, which is second_repl_offset.
@@ -38,7 +38,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldCoverEachEarlierIdUpToItsLastOffsetAfterSeveralRestarts() {
+  void shouldRememberEarlierIdsAcrossSeveralRestarts() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 10).fork(C, 20);
     assertThat(history.covers(A, 10)).isTrue();
     assertThat(history.covers(A, 11)).isFalse();
@@ -82,7 +82,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void onlyALocallyCreatedHistoryAtOffsetZeroShouldCountAsEmpty() {
+  void onlyAFreshLocalHistoryShouldCountAsEmpty() {
     ReplicationHistory own = ReplicationHistory.startingWith(A);
     assertThat(own.isNothing(0)).isTrue();
     assertThat(own.isNothing(1)).isFalse();
@@ -92,7 +92,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldNameAStreamByTheIdItWasWrittenUnder() {
+  void shouldReportTheReplicationIdOfTheLastWrite() {
     ReplicationHistory own = ReplicationHistory.startingWith(A).fork(B, 10);
     assertThat(own.nameOfStream(10)).isEqualTo(A);
     assertThat(own.nameOfStream(11)).isEqualTo(B);
@@ -105,7 +105,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldAdoptAnEarlierIdIfTheMasterAnnouncesIt() {
+  void shouldAdoptAnEarlierIdAnnouncedByTheMaster() {
     ReplicationHistory own = ReplicationHistory.startingWith(A).fork(B, 10);
     assertThat(own.adopt(A, 10))
         .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(B, 10)), false));
@@ -137,7 +137,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldServeARangeIncludingItsEnd() {
+  void anOffsetRangeShouldIncludeTheEndOffset() {
     OffsetRange range = new OffsetRange(5, 9);
     assertThat(range.lengthBytes()).isEqualTo(4);
     assertThat(range.serves(4)).isFalse();

@@ -72,7 +72,7 @@ class StreamRingTest {
   }
 
   @Test
-  void shouldGiveEveryConsumerEveryEventInItsOwnThread() {
+  void shouldDeliverEveryEventOnEachConsumerThread() {
     Recorder journal = new Recorder(false);
     Recorder feeder = new Recorder(false);
     try (StreamRing ring = ring(8, journal, feeder)) {
@@ -89,7 +89,7 @@ class StreamRingTest {
   }
 
   @Test
-  void shouldEndANapForAControlEvent() {
+  void shouldWakeASleepingConsumerForAControlEvent() {
     Recorder journal = new Recorder(false);
     try (StreamRing ring = new StreamRing(Environment.SYSTEM, 8, (_, _, _) -> {})) {
       Pace pace = ring.addConsumer("napping", journal);
@@ -113,7 +113,7 @@ class StreamRingTest {
   }
 
   @Test
-  void shouldCoalesceAppendedAndQueueControlsInOrderWhenFull() {
+  void aFullRingShouldCoalesceOnlyAppendEvents() {
     Recorder slow = new Recorder(true);
     try (StreamRing ring = ring(2, slow)) {
       assertThat(ring.tryPublishAppended(1, 0)).isTrue();
@@ -143,7 +143,7 @@ class StreamRingTest {
   }
 
   @Test
-  void l7_waitingControlsAreBounded() {
+  void l7_theControlEventQueueIsBounded() {
     Recorder slow = new Recorder(true);
     try (StreamRing ring = ring(1, slow)) {
       int taken = 0;
@@ -164,7 +164,7 @@ class StreamRingTest {
   }
 
   @Test
-  void l2_everyConsumerSeesTheLastOffsetAndEveryControlInOrder() {
+  void l2_consumersSeeOffsetsAndControlEventsInOrder() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     Recorder journal = new Recorder(false);

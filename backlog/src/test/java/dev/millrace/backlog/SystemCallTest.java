@@ -16,7 +16,7 @@ class SystemCallTest {
   }
 
   @Test
-  void shouldPassSixArgumentsAndReturnAWholeAddress() {
+  void shouldReturnA64BitAddressFromMmap() {
     long address =
         SystemCall.returningLong("mmap")
             .call(0, 4096, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1, 0);

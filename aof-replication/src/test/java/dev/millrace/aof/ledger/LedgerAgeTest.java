@@ -86,7 +86,7 @@ class LedgerAgeTest {
   }
 
   @Test
-  void shouldKeepItsFilesSmallWhileTheServerRuns() throws IOException {
+  void ledgerFilesShouldStaySmallWithoutARestart() throws IOException {
     FileSegmentStore store = new FileSegmentStore(directory);
     QuietServer server = new QuietServer();
     long most = 0;

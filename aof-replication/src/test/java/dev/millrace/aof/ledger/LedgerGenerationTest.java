@@ -47,7 +47,7 @@ class LedgerGenerationTest {
   }
 
   @Test
-  void shouldIgnoreAGenerationLeftIncompleteByACrash() throws IOException {
+  void shouldIgnoreLedgerFilesLeftIncompleteByACrash() throws IOException {
     try (LedgerGeneration generation = LedgerGeneration.create(directory)) {
       generation.append(new LedgerRecord.Rolled(1, 2));
     }

@@ -78,7 +78,7 @@ class LedgerTest {
   }
 
   @Test
-  void aHistoryShouldBeginWithTheFieldsThatTheFirstReleaseReads() {
+  void historyRecordsShouldStayReadableByTheFirstRelease() {
     SplittableRandom random = new SplittableRandom(3);
     ReplicationId first = ReplicationId.random(random);
     ReplicationId second = ReplicationId.random(random);
@@ -223,7 +223,7 @@ class LedgerTest {
   }
 
   @Test
-  void shouldKeepRecordsInOrderThroughGenerations() throws IOException {
+  void shouldKeepRecordsInOrderAcrossRestarts() throws IOException {
     FileSegmentStore store = new FileSegmentStore(directory);
     List<LedgerRecord> all = new ArrayList<>();
     for (int run = 0; run < 3; run++) {

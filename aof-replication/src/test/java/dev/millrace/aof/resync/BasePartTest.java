@@ -31,12 +31,12 @@ class BasePartTest {
   }
 
   @Test
-  void theAnnouncementKeepsItsFormat() {
+  void theSnapshotHeaderFormatIsStable() {
     assertThat(HELD.announcement()).isEqualTo("+BASE " + ID + "-700-9-e3069283:4\r\n");
   }
 
   @Test
-  void theHeldPartOrAnyBaseFromItsFirstByteIsAccepted() throws IOException {
+  void acceptsTheRequestedResumeOrAWholeSnapshot() throws IOException {
     BasePart other = new BasePart(new BaseIdentity(ID, 700, 10, 1), 0);
 
     assertThat(read(HELD, HELD)).isEqualTo(HELD);
@@ -45,7 +45,7 @@ class BasePartTest {
   }
 
   @Test
-  void l5_anotherPositionOrAnotherBaseIsNotAppended() {
+  void l5_rejectsAResumeThatWasNotRequested() {
     BasePart otherContent = new BasePart(new BaseIdentity(ID, 700, 9, 1), 4);
 
     assertThatThrownBy(() -> read(new BasePart(BASE, 5), HELD)).hasMessageContaining("asked for");
@@ -57,7 +57,7 @@ class BasePartTest {
   }
 
   @Test
-  void l5_aTransferEndsNormallyOnlyWithTheAnnouncedLengthAndChecksum() throws IOException {
+  void l5_rejectsASnapshotWithAWrongLengthOrChecksum() throws IOException {
     BasePart whole = new BasePart(BASE, 0);
 
     assertThat(receive(whole, CONTENT)).isEqualTo(CONTENT);

@@ -44,7 +44,7 @@ class ResumePolicyTest {
   }
 
   @Test
-  void aBaseFromBeforeARestartIsResumed() {
+  void aSnapshotTransferResumesAfterAMasterRestart() {
     ResyncDecision decision = decide(BASE);
 
     assertThat(decision.rule()).isEqualTo(ResyncDecision.Rule.BASE_RESUMED);
@@ -52,7 +52,7 @@ class ResumePolicyTest {
   }
 
   @Test
-  void l5_everyPartOfTheIdentityMustMatch() {
+  void l5_resumingRequiresTheIdenticalSnapshot() {
     expectRefusal(null, "does not hold it");
     expectRefusal(new BaseIdentity(FORMER, 400, GB + 1, 7), "a different base");
     expectRefusal(new BaseIdentity(FORMER, 400, GB, 8), "a different base");
@@ -61,13 +61,13 @@ class ResumePolicyTest {
   }
 
   @Test
-  void theStreamAfterTheBaseMustBeHeld() {
+  void resumingRequiresTheAofAfterTheSnapshot() {
     logStart = 401;
     expectRefusal(BASE, "no longer reaches back");
   }
 
   @Test
-  void aNewBaseIsPreferredWhenItIsMuchCheaper() {
+  void aNewSnapshotIsSentIfResumingCostsMuchMore() {
     end = 400 + 3 * GB / 2;
     assertThat(decide(BASE).rule()).isEqualTo(ResyncDecision.Rule.BASE_RESUMED);
     end++;

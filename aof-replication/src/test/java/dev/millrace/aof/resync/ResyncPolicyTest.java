@@ -50,14 +50,14 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void shouldResyncFromTheBacklogWhenItHasTheOffset() {
+  void shouldServeRecentOffsetsFromTheBacklog() {
     for (long start : new long[] {800, 900, 1000}) {
       expect(decide(OURS, start), Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "");
     }
   }
 
   @Test
-  void shouldResyncFromTheAofWhenOnlyItHasTheOffset() {
+  void shouldServeOlderOffsetsFromTheAof() {
     String setting = ResyncPolicy.BACKLOG_SETTING;
     expect(decide(OURS, 799), Outcome.FROM_LOG, Rule.IN_LOG, setting);
     expect(decide(OURS, 100), Outcome.FROM_LOG, Rule.IN_LOG, setting);
@@ -72,7 +72,7 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void shouldNameTheLimitThatDeletedTheOffset() {
+  void shouldReportWhichRetentionLimitForcedAFullSync() {
     expect(lostTo(RetentionLimit.TIME), Outcome.FULL, Rule.BEFORE_LOG, "aof-retention-time");
     expect(lostTo(RetentionLimit.MEMORY), Outcome.FULL, Rule.BEFORE_LOG, "repl-backlog-size");
     expect(lostTo(RetentionLimit.VOLUME), Outcome.FULL, Rule.BEFORE_LOG, "");
@@ -109,7 +109,7 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void shouldChooseAFullSyncWhenTheGapCostsMoreThanASnapshot() {
+  void shouldChooseAFullSyncWhenCatchingUpCostsMore() {
     String setting = ResyncPolicy.GAP_SETTING;
     expect(decide(OURS, 600, LOG, 399, 100), Outcome.FULL, Rule.GAP_TOO_COSTLY, setting);
     assertThat(decide(OURS, 600, LOG, 400, 100).outcome()).isEqualTo(Outcome.FROM_LOG);

@@ -40,7 +40,7 @@ class EnvelopeReaderTest {
   }
 
   @Test
-  void theEnvelopeBytesMatchValkey() {
+  void theCompressionHeaderMatchesValkey() {
     assertThat(RDB).asHexString().isEqualTo("56435301020001");
     assertThat(STREAM).asHexString().isEqualTo("56435301020002");
   }
@@ -131,13 +131,13 @@ class EnvelopeReaderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0069", "00f8", "a001008000", "e0ffffffffffffffff"})
-  void l7_aWindowAboveEightMebibytesIsRefused(String header) throws IOException {
+  void l7_aZstdWindowAboveEightMebibytesIsRefused(String header) throws IOException {
     assertThat(read(Envelope.STREAM, join(STREAM, hex("28b52ffd" + header)), 99).failure())
         .hasMessageContaining("window exceeds");
   }
 
   @Test
-  void flushedBytesAreReturnedEarlyAndTaintedByALaterChecksumMismatch() throws IOException {
+  void aChecksumMismatchInvalidatesBytesAlreadyReturned() throws IOException {
     ZstdLibrary.load();
     byte[] first = text(500);
     ByteArrayOutputStream encoded = new ByteArrayOutputStream();
@@ -163,7 +163,7 @@ class EnvelopeReaderTest {
 
   @ParameterizedTest
   @ValueSource(ints = {100, FrameDecoder.HELD_BYTES + (128 << 10), 3 * FrameDecoder.HELD_BYTES + 1})
-  void theEndOfAnRdbIsHeldBackUntilItsChecksumIsVerified(int bytes) throws IOException {
+  void theLastRdbBytesAreWithheldUntilVerified(int bytes) throws IOException {
     byte[] encoded = join(RDB, oneFrame(text(bytes)));
     encoded[encoded.length - 1] ^= 1;
 

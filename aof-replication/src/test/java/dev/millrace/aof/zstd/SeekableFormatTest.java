@@ -25,7 +25,7 @@ class SeekableFormatTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, FRAME - 1, FRAME, FRAME + 1, 3 * FRAME + 99})
-  void anyRangeReadsAsItWasWritten(int size) throws IOException {
+  void anyRangeReadsBackUnchanged(int size) throws IOException {
     byte[] plain = text(size);
     byte[] stored = compress(plain, METADATA);
     ByteSource source = ByteSource.of(stored);
@@ -45,7 +45,7 @@ class SeekableFormatTest {
   }
 
   @Test
-  void randomBytesGrowByLessThanOnePerMille() throws IOException {
+  void incompressibleDataBarelyGrows() throws IOException {
     byte[] plain = new byte[2 * FRAME];
     random.nextBytes(plain);
     byte[] stored = compress(plain, new byte[0]);
@@ -98,7 +98,7 @@ class SeekableFormatTest {
   }
 
   @Test
-  void everyTruncationIsFound() throws IOException {
+  void everyTruncationIsDetected() throws IOException {
     byte[] stored = compress(text(600), METADATA);
     for (int length = 0; length < stored.length; length++) {
       byte[] cut = Arrays.copyOf(stored, length);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ZstdLibraryTest {
   @Test
-  void theLibraryIsLoadedFromMemorySoThatNoMountOptionMatters() throws IOException {
+  void theNativeLibraryIsLoadedFromMemory() throws IOException {
     ZstdLibrary.load();
 
     assertThat(Files.readAllLines(Path.of("/proc/self/maps")))

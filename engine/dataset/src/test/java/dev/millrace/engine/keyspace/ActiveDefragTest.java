@@ -60,7 +60,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldStartOnlyWhenEnabledAndBothThresholdsAreReached() {
+  void shouldRequireTheByteAndPercentThresholds() {
     assertThat(ON.startsAt(MB, 10 * MB)).isTrue();
     assertThat(ON.startsAt(MB - 1, MB)).isFalse();
     assertThat(ON.startsAt(MB, 11 * MB)).isFalse();
@@ -75,7 +75,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldExceedMaxEffortOnlyWhenFragmentationPushesUsageOverMaxmemory() {
+  void shouldExceedTheCpuLimitOnlyAboveMaxmemory() {
     DefragPolicy limited = new DefragPolicy(true, MB, 10, 100, 1, 25, 16, 1000);
     assertThat(limited.effortPercent(900, 100, 1000)).isEqualTo(25);
     assertThat(limited.effortPercent(200, 1000, 1200)).isEqualTo(75);
@@ -83,7 +83,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void l6_shouldUseItsCpuShareInSlicesProportionalToTheRoundTime() {
+  void l6_shouldUseTheConfiguredCpuShareInShortSteps() {
     fill();
     deleteNineTenths();
     fixture.clock.nanosPerLook = 1_000;
@@ -103,7 +103,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldFinishDuringASnapshotWithoutMakingItEmitAnything() {
+  void shouldNotDisturbARunningSnapshot() {
     fill();
     deleteNineTenths();
     long reserved = fixture.memory.reservedBytes();
@@ -124,7 +124,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void aWritableReplicaShouldStillExpireItsLocalKeysAfterDefrag() {
+  void keysWrittenOnAReplicaShouldExpireAfterDefrag() {
     fixture.keyspace.expiryMode(ExpiryMode.HIDE);
     fill();
     deleteNineTenths();

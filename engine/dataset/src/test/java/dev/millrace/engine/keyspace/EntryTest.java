@@ -19,7 +19,7 @@ class EntryTest {
   }
 
   @Test
-  void shouldTake88BytesForAKeyOf16AndAValueOf64() {
+  void aSmallEntryShouldHaveEightBytesOfOverhead() {
     long before = fixture.keyspace.usedBytes() - fixture.keyspace.tableBytes();
     long entry = fixture.set(0, "k".repeat(16), "v".repeat(64));
     long after = fixture.keyspace.usedBytes() - fixture.keyspace.tableBytes();
@@ -114,7 +114,7 @@ class EntryTest {
   }
 
   @Test
-  void shouldConvertAnIntEncodedValueToAStringBeforeModifyingIt() {
+  void shouldConvertAnIntegerToAStringOnAppend() {
     long entry = fixture.setLong(0, "k", Long.MIN_VALUE, Database.NO_EXPIRY);
     assertThat(Entry.valueLength(entry)).isEqualTo(20);
     entry = fixture.db(0).reserveString(entry, fixture.hash("k"), 22);

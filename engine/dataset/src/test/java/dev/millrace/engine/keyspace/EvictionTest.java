@@ -99,7 +99,7 @@ class EvictionTest {
 
   @ParameterizedTest
   @EnumSource(EvictionPolicy.class)
-  void shouldEvictAllThePolicyAllowsAndNoMore(EvictionPolicy policy) {
+  void shouldEvictExactlyTheEligibleKeys(EvictionPolicy policy) {
     fixture.keyspace.evictionPolicy(policy);
     for (int i = 0; i < 60; i++) {
       fixture.set(i % 3, "volatile" + i, "v", fixture.clock.millis + 1000);
@@ -119,7 +119,7 @@ class EvictionTest {
   }
 
   @Test
-  void shouldNotTouchCandidatesThatWereDeletedOrMovedMeanwhile() {
+  void shouldSkipStaleEvictionCandidates() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
     for (int round = 0; round < 50; round++) {
       for (int i = 0; i < 40; i++) {
@@ -152,7 +152,7 @@ class EvictionTest {
   }
 
   @Test
-  void shouldCountAccessesLogarithmicallyAndLetThemDecay() {
+  void theLfuCounterShouldGrowLogarithmicallyAndDecay() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LFU);
     Inspection inspection = fixture.keyspace.inspection();
     long entry = fixture.set(0, "k", "v");

@@ -36,7 +36,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldKeepAnEntryThroughTheLastMillisecondAndNoLonger() {
+  void shouldExpireOneMillisecondAfterTheExpiryTime() {
     long at = fixture.clock.millis + 100;
     fixture.set(0, "k", "v", at);
     fixture.clock.millis = at;
@@ -51,7 +51,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldCountReadsAsHitsAndMissesButNotWrites() {
+  void onlyReadsShouldCountAsHitsOrMisses() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.get(0, "k");
     fixture.peek(0, "k");
@@ -78,7 +78,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldHideExpiredEntriesFromAReplicasClientsButKeepThem() {
+  void aReplicaShouldHideButKeepExpiredKeys() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     fixture.keyspace.expiryMode(ExpiryMode.HIDE);
@@ -98,7 +98,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aWriteOnAReplicaShouldNotInheritTheTtlOfAnExpiredKey() {
+  void keepttlOnAReplicaShouldDropAnExpiredTtl() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     fixture.keyspace.expiryMode(ExpiryMode.HIDE);
@@ -146,7 +146,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldStopAnExpirySliceAtItsBudget() {
+  void activeExpiryShouldStopAtTheTimeLimit() {
     for (int i = 0; i < 2000; i++) {
       fixture.set(0, "k" + i, "v", fixture.clock.millis);
     }

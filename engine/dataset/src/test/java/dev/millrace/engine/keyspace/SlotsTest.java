@@ -49,7 +49,7 @@ class SlotsTest {
   }
 
   @Test
-  void shouldHideAndNeverExpireOrEvictKeysCopiedFromAnotherNode() {
+  void scanExpiryAndEvictionShouldSkipCopiedSlots() {
     Set<String> ours = fill("a", 30);
     fill("b", 300);
     BitSet copies = new BitSet();
@@ -139,7 +139,7 @@ class SlotsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 7_000, SlotHashing.SLOTS - 1})
-  void shouldScanASingleSlotWhileItChanges(int slot) {
+  void shouldScanASingleSlotDuringWrites(int slot) {
     String tag = tagOf(slot);
     Set<String> lasting = fill(tag, 300);
     fill(tagOf((slot + 1) % SlotHashing.SLOTS), 300);

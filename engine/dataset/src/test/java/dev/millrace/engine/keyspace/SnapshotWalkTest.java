@@ -113,7 +113,7 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void shouldEmitALargeValueThatIsRenamedWithoutCopying() {
+  void renamingDuringASnapshotShouldNotCopyALargeValue() {
     fill(100);
     SnapshotWalk walk = startSnapshot();
     long address = Entry.valueAddress(fixture.peek(1, "blob"));
@@ -169,7 +169,7 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void shouldEmitEntriesThatAFlushFreesBeforeTheWalkReachesThem() {
+  void shouldIncludeKeysFlushedDuringTheSnapshot() {
     fill(3000);
     SnapshotWalk walk = startSnapshot();
     fixture.keyspace.flush(true);
@@ -181,7 +181,7 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void shouldEmitExpiredEntriesAsTheyWere() {
+  void shouldIncludeKeysDeletedByExpiryDuringTheSnapshot() {
     fill(300);
     fixture.clock.millis += 150;
     SnapshotWalk walk = startSnapshot();
@@ -208,7 +208,7 @@ class SnapshotWalkTest {
   }
 
   @Test
-  void l6_aSliceStopsWhenItsTimeBudgetIsSpent() {
+  void l6_aSnapshotStepStopsAtTheTimeLimit() {
     fill(8_000);
     fixture.clock.nanosPerLook = 100;
     SnapshotWalk walk = startSnapshot();

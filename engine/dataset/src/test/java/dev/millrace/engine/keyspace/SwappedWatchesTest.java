@@ -48,7 +48,7 @@ class SwappedWatchesTest {
   }
 
   @Test
-  void shouldNotAbortWhenASwapReplacesAMissingKeyWithAnExpiredOne() {
+  void swappingInAnExpiredKeyShouldNotAbortExec() {
     fixture.set(1, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     watch(watcher, 0, "k");

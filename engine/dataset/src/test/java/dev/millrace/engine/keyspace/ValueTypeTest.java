@@ -125,7 +125,7 @@ class ValueTypeTest {
   }
 
   @Test
-  void l6_aLargeValueIsFreedInSlices() {
+  void l6_aLargeValueIsFreedIncrementally() {
     long entry = putChain(0, "large", 10_000);
     assertThat(fixture.keyspace.inspection().memoryUsage(entry)).isGreaterThan(160_000);
     fixture.delete(0, "large");
@@ -141,7 +141,7 @@ class ValueTypeTest {
   }
 
   @Test
-  void l6_aFlushedDatabaseIsFreedInSlices() {
+  void l6_aFlushedDatabaseIsFreedIncrementally() {
     for (int i = 0; i < 3000; i++) {
       putChain(i % 2, "chain" + i, i % 100);
     }
@@ -178,7 +178,7 @@ class ValueTypeTest {
   }
 
   @Test
-  void shouldMoveExternalMemoryOnRenameAndDuplicateItOnCopy() {
+  void shouldDuplicateValuesOnCopyButNotOnRename() {
     long node = Memory.getLong(Entry.inlineAddress(putChain(0, "k", 5)));
     long renamed = fixture.rename(0, "k", 1, "renamed");
     assertThat(Memory.getLong(Entry.inlineAddress(renamed))).isEqualTo(node);
@@ -209,7 +209,7 @@ class ValueTypeTest {
   }
 
   @Test
-  void shouldQueueNumbersInOrder() {
+  void longQueueShouldBeFifo() {
     LongQueue queue = new LongQueue();
     long in = 0;
     long out = 0;

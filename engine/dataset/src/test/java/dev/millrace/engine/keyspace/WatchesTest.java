@@ -48,7 +48,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldAbortWhenAWatchedKeyIsTouchedAndOnlyThen() {
+  void shouldAbortOnlyWhenAWatchedKeyChanges() {
     watch(watcher, 0, "k");
     watch(watcher, 0, "k");
     assertThat(watches.watchedKeys()).isEqualTo(1);
@@ -83,7 +83,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldAbortWhenAWatchedKeyExpiresEvenBeforeItIsDeleted() {
+  void shouldAbortAsSoonAsAWatchedKeyExpires() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     watch(watcher, 0, "k");
     assertThat(watches.mustAbort(watcher)).isFalse();

@@ -64,7 +64,7 @@ class BlockMoverTest {
   }
 
   @Test
-  void shouldMoveOnlyTheBlocksOfTheSlabsThatItEmpties() {
+  void shouldMoveBlocksOnlyToFreeWholeSlabs() {
     keep(18_000, 20_000);
     long before = memory.reservedBytes();
     blocks.replaceAll(mover::compact);
@@ -73,7 +73,7 @@ class BlockMoverTest {
   }
 
   @Test
-  void shouldMoveNothingWhileTheHolesAmountToLessThanASlab() {
+  void shouldMoveNothingIfNoSlabCanBeFreed() {
     keep(5_000, 5_000);
     blocks.replaceAll(mover::compact);
     assertThat(mover.hits()).isZero();
@@ -81,7 +81,7 @@ class BlockMoverTest {
   }
 
   @Test
-  void shouldRefillTheSlabsOfAnAbandonedPassBeforeItOpensAnother() {
+  void shouldReuseSlabsAfterAnAbortedDefragmentation() {
     keep(1_000, 10_000);
     long reserved = memory.reservedBytes();
     assertThat(blocks.stream().filter(mover::shouldMove).count()).isGreaterThan(800);
@@ -92,7 +92,7 @@ class BlockMoverTest {
   }
 
   @Test
-  void shouldNeverMoveALargeBlockBecauseItMayBeLent() {
+  void shouldNeverMoveALargeBlock() {
     long large = memory.allocate(SizeClass.MAX_BYTES + 1);
     blocks.add(large);
     assertThat(BlockMover.ofAllSlabs(memory).compact(large)).isEqualTo(large);

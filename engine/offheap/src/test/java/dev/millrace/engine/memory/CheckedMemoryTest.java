@@ -58,7 +58,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldSuggestTheSitesPropertyWhenAnAllocationSiteWasNotSampled() {
+  void shouldSuggestTrackingWhenTheAllocationSiteIsUnknown() {
     try (SlabAllocator allocator = new SlabAllocator()) {
       List<Long> blocks = new ArrayList<>();
       for (int i = 0; i < 1000; i++) {
@@ -125,7 +125,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldCatchFreeOfAnAddressInsideABlockAndOfAnotherAllocatorsBlock() {
+  void shouldCatchFreeOfAnInvalidAddress() {
     try (SlabAllocator allocator = new SlabAllocator();
         SlabAllocator other = new SlabAllocator()) {
       long block = allocateHere(allocator, 100);
@@ -138,7 +138,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldNameTheSitesOfLeaksAtClose() {
+  void shouldReportWhereLeakedBlocksWereAllocated() {
     SlabAllocator allocator = new SlabAllocator();
     long small = allocateHere(allocator, 100);
     allocateHere(allocator, 100_000);
@@ -148,7 +148,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldAllowAccessToSpareBytesAfterUsableBytesIsCalled() {
+  void queryingTheUsableSizeShouldWidenTheBounds() {
     try (SlabAllocator allocator = new SlabAllocator()) {
       long block = allocateHere(allocator, 97);
       assertFault(Fault.OUT_OF_BOUNDS, "allocateHere", () -> Memory.putByte(block + 97, (byte) 1));
@@ -161,7 +161,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldCatchAWriteThroughABufferToAFreedBlock() {
+  void shouldCatchUseAfterFreeThroughAByteBuffer() {
     SlabAllocator allocator = new SlabAllocator();
     long block = allocateHere(allocator, 100);
     ByteBuffer late = Memory.view(block, 100);
@@ -187,7 +187,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldAcceptAdoptedMemoryUntilItIsDisowned() {
+  void shouldAllowExternalMemoryOnlyWhileRegistered() {
     ByteBuffer buffer = ByteBuffer.allocateDirect(64);
     long address = MemorySegment.ofBuffer(buffer).address();
     Memory.adopt(address, 64);
@@ -199,7 +199,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void adoptShouldReplaceAStaleOverlappingRegistration() {
+  void registeringMemoryShouldReplaceAnOverlappingRegistration() {
     ByteBuffer buffer = ByteBuffer.allocateDirect(64);
     long address = MemorySegment.ofBuffer(buffer).address();
     Memory.adopt(address + 8, 8);
@@ -210,7 +210,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void shouldCatchASecondThreadUnlessTheAllocatorWasHandedOver() throws InterruptedException {
+  void shouldCatchUseByANonOwnerThread() throws InterruptedException {
     try (SlabAllocator allocator = new SlabAllocator()) {
       long block = allocator.allocate(8);
       assertThat(inAnotherThread(() -> allocator.free(block)))

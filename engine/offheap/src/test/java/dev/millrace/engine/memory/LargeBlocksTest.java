@@ -105,7 +105,7 @@ class LargeBlocksTest {
   }
 
   @Test
-  void shouldHoldTwoHundredThousandValuesInAFewHundredMappings() throws IOException {
+  void manyBlocksShouldShareFewMappings() throws IOException {
     SharedRegions regions = new SharedRegions();
     SplittableRandom random = new SplittableRandom(4);
     long before = mappings();
@@ -160,7 +160,7 @@ class LargeBlocksTest {
   }
 
   @Test
-  void shouldMoveShrunkenBlocksToSmallerSlotsInASharedMapping() {
+  void shrinkingABlockShouldReleaseAddressSpace() {
     for (int i = 0; i < 200; i++) {
       long block = blocks.allocate(i % 2 == 0 ? 7 * MIB : 12 * MIB, BlockUse.ZEROS);
       Memory.rawPutLong(block, i);

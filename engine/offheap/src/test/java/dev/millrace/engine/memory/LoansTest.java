@@ -46,7 +46,7 @@ class LoansTest {
   }
 
   @Test
-  void l3_aLentBlockShouldStayIntactUnderRandomAllocateAndFree() {
+  void l3_aBorrowedBlockShouldSurviveRandomOperations() {
     SplittableRandom random = new SplittableRandom(20261225);
     List<Long> owned = new ArrayList<>();
     List<Borrowed> borrowed = new ArrayList<>();
@@ -77,7 +77,7 @@ class LoansTest {
 
   @ParameterizedTest
   @ValueSource(longs = {BYTES, 10 * MIB})
-  void l3_onlyLentBlocksShouldStayMappedWhenTheDatasetIsReplaced(long bytes) {
+  void l3_onlyBorrowedBlocksShouldSurviveDatasetReplacement(long bytes) {
     Borrowed kept = borrow(marked(bytes, 1));
     Borrowed freed = borrow(marked(bytes, 2));
     memory.free(freed.block);
@@ -96,7 +96,7 @@ class LoansTest {
   }
 
   @Test
-  void l7_theNumberOfLentBlocksShouldBeBounded() {
+  void l7_theNumberOfBorrowedBlocksShouldBeBounded() {
     List<Borrowed> borrowed = new ArrayList<>();
     for (int i = 0; i < Loans.BLOCKS_MAX; i++) {
       borrowed.add(borrow(marked(BYTES, i)));
@@ -109,7 +109,7 @@ class LoansTest {
   }
 
   @Test
-  void aBlockOfASlabShouldNotBeLent() {
+  void smallBlocksCannotBeBorrowed() {
     assertThat(memory.lend(marked(100, 1))).isNull();
   }
 }

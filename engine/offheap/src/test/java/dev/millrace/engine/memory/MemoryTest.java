@@ -41,7 +41,7 @@ class MemoryTest {
   }
 
   @Test
-  void shouldCompareEqualAndMismatchAsArraysDo() {
+  void comparisonsShouldMatchJavaUtilArrays() {
     SplittableRandom random = new SplittableRandom(11);
     for (int round = 0; round < 20_000; round++) {
       byte[] a = new byte[random.nextInt(40)];
@@ -109,7 +109,7 @@ class MemoryTest {
   }
 
   @Test
-  void shouldSpreadSequentialKeysEvenlyOverLowAndHighBits() {
+  void shouldHashSequentialKeysUniformly() {
     int[] low = new int[1024];
     int[] high = new int[1024];
     Set<Long> hashes = new HashSet<>();

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class ScratchTest {
   @Test
-  void shouldStayUsableAfterARefusedMapping() {
+  void shouldStayUsableAfterMmapFails() {
     try (Scratch scratch = new Scratch()) {
       Memory.putLong(scratch.room(Long.BYTES), 7);
 

@@ -102,7 +102,7 @@ class SlabAllocatorTest {
   }
 
   @Test
-  void sizeClassesShouldStepByEightUpTo256ThenWasteAtMostAnEighth() {
+  void sizeClassesShouldLimitWastedSpace() {
     for (int bytes = 1; bytes <= SizeClass.MAX_BYTES; bytes++) {
       int sizeClass = SizeClass.of(bytes);
       int size = SizeClass.bytes(sizeClass);

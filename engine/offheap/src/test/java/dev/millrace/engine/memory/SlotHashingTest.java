@@ -71,7 +71,7 @@ class SlotHashingTest {
   }
 
   @Test
-  void shouldBeginATagAtTheFirstBraceAndEndItAtTheNext() {
+  void shouldUseOnlyTheFirstHashTag() {
     assertThat(slot("foo{{bar}}zap")).isEqualTo(slot("{bar"));
     assertThat(slot("foo{bar}{zap}")).isEqualTo(slot("bar"));
   }

@@ -15,7 +15,7 @@ class BucketTest {
   };
 
   @Test
-  void likelyShouldFindTheMatchingFingerprintAnywhereInTheChain() {
+  void shouldFindAFingerprintAnywhereInTheBucketChain() {
     SlabAllocator memory = new SlabAllocator();
     long head = memory.allocateZeroed(Bucket.BYTES);
     for (int added = 0; added < FINGERPRINTS.length; added++) {

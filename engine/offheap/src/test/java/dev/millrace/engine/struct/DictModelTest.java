@@ -23,7 +23,7 @@ class DictModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-  void shouldMatchAHashMapDuringWalksScansAndFlushes(long seed) {
+  void shouldMatchAHashMapUnderRandomOperations(long seed) {
     try (DictFixture fixture = new DictFixture()) {
       new Run(seed, fixture).play();
     }

@@ -40,7 +40,7 @@ class DictTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-  void shouldScanEveryKeyThatStaysWhileTheTableGrowsAndShrinks(long seed) {
+  void scanShouldMissNoKeyDuringResizes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     long stay = 1L + random.nextInt(300);
     fill(0, stay);
@@ -111,7 +111,7 @@ class DictTest {
   }
 
   @Test
-  void shouldLetAScanRemoveWhatItVisits() {
+  void shouldAllowRemovingEntriesDuringAScan() {
     fill(0, 20_000);
     long cursor = 0;
     do {
@@ -133,7 +133,7 @@ class DictTest {
   }
 
   @Test
-  void shouldShrinkAfterMostEntriesAreGoneAndGiveTheMemoryBack() {
+  void shouldShrinkAfterMostEntriesAreRemoved() {
     long empty = dict.memoryBytes();
     fill(0, 50_000);
     long full = dict.memoryBytes();
@@ -151,7 +151,7 @@ class DictTest {
   }
 
   @Test
-  void shouldCostAtMost22BytesPerEntryOnAverageOverASizeDoubling() {
+  void shouldAverageAtMost22BytesPerEntry() {
     double sum = 0;
     int samples = 0;
     for (long key = 0; key < 49_152; key++) {
@@ -165,7 +165,7 @@ class DictTest {
   }
 
   @Test
-  void shouldDrawEveryEntryAboutEquallyOften() {
+  void shouldPickRandomEntriesUniformly() {
     SplittableRandom random = new SplittableRandom(5);
     fill(0, 100);
     finishRehash();
@@ -196,7 +196,7 @@ class DictTest {
   }
 
   @Test
-  void shouldEmitTheSnapshotEvenIfTheDictIsFlushedDuringTheWalk() {
+  void aRunningSnapshotShouldSurviveAFlush() {
     fill(0, 3000);
     Map<Long, Long> emitted = new HashMap<>();
     Walk walk = dict.startWalk(e -> emitted.put(DictFixture.key(e), DictFixture.value(e)));
@@ -216,7 +216,7 @@ class DictTest {
   }
 
   @Test
-  void shouldRefuseASecondWalkUntilTheFirstHasEnded() {
+  void shouldAllowOnlyOneSnapshotAtATime() {
     fill(0, 10);
     Walk walk = dict.startWalk(e -> {});
     assertThatThrownBy(() -> dict.startWalk(e -> {})).isInstanceOf(IllegalStateException.class);
@@ -261,7 +261,7 @@ class DictTest {
   }
 
   @Test
-  void shouldDelayGrowingWhenThatWouldExceedTheMemoryLimit() {
+  void shouldDelayGrowingNearTheMemoryLimit() {
     fill(0, 3072);
     finishRehash();
     long full = dict.memoryBytes();
@@ -299,7 +299,7 @@ class DictTest {
   }
 
   @Test
-  void prefetchingAStoredDictShouldReachTheSameEntryAsALookup() {
+  void prefetchAndLookupShouldReachTheSameEntry() {
     Dict stored = Dict.unbound(fixture.memory, fixture, new DictWalks());
     stored.create();
     long state = fixture.memory.allocate(Dict.STATE_BYTES);

@@ -88,7 +88,7 @@ class HyperLogLogTest {
   }
 
   @Test
-  void shouldRefuseRunsThatDoNotCoverEveryRegister() {
+  void shouldRejectATruncatedSparseEncoding() {
     try (Region region = new Region(2 * HyperLogLog.DENSE_BYTES)) {
       long value = region.address();
       HyperLogLog.create(value);

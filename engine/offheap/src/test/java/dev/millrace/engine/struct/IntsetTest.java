@@ -55,7 +55,7 @@ class IntsetTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4})
   @Tag("long")
-  void shouldAgreeWithASortedSetUnderRandomChangesWithTheRemainingSeeds(long seed) {
+  void shouldAgreeWithASortedSetWithMoreSeeds(long seed) {
     shouldAgreeWithASortedSetUnderRandomChanges(seed);
   }
 

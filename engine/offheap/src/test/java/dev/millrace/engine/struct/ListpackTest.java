@@ -153,7 +153,7 @@ class ListpackTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4})
   @Tag("long")
-  void shouldAgreeWithAListUnderRandomChangesWithTheRemainingSeeds(long seed) {
+  void shouldAgreeWithAListWithMoreSeeds(long seed) {
     shouldAgreeWithAListUnderRandomChanges(seed);
   }
 
@@ -203,7 +203,7 @@ class ListpackTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3})
   @Tag("long")
-  void corruptListpacksShouldBeRejectedOrSafeToIterateWithMoreSeeds(long seed) {
+  void shouldHandleCorruptListpacksWithMoreSeeds(long seed) {
     walkCorruptListpacks(seed);
   }
 

@@ -195,7 +195,7 @@ class QuicklistModelTest {
   }
 
   @Test
-  void shouldTakeNoMoreMemoryWhenFilledFromTheFront() {
+  void headAndTailPushesShouldUseEqualMemory() {
     list.limits(-2);
     list.create();
     for (int i = 0; i < 20_000; i++) {
@@ -239,7 +239,7 @@ class QuicklistModelTest {
   }
 
   @Test
-  void shouldNotLeaveManySmallNodesBehindWhenMostOfTheMiddleIsRemoved() {
+  void shouldMergeSmallNodesAfterRemovals() {
     list.limits(-2);
     list.create();
     for (int i = 0; i < 50_000; i++) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RegisterUnionTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 5, 31, 32, 51, 63})
-  void aUnionShouldHoldAndCountTheHighestRegisters(int rankMax) {
+  void mergingShouldKeepTheMaximumOfEachRegister(int rankMax) {
     RandomGenerator random = new SplittableRandom(rankMax);
     RegisterUnion union = new RegisterUnion();
     try (Region empty = new Region(EMPTY_BYTES);

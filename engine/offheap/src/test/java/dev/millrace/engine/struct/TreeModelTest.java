@@ -34,7 +34,7 @@ class TreeModelTest {
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5, 6})
   @Tag("long")
-  void shouldAgreeWithATreeSetUnderRandomChangesWithTheRemainingSeeds(long seed) {
+  void shouldAgreeWithATreeSetWithMoreSeeds(long seed) {
     shouldAgreeWithATreeSetUnderRandomChanges(seed);
   }
 
@@ -253,7 +253,7 @@ class TreeModelTest {
   }
 
   @Test
-  void shouldFreeItselfInSlices() {
+  void shouldFreeTheTreeIncrementally() {
     try (TreeFixture fixture = new TreeFixture()) {
       for (int i = 0; i < 10_000; i++) {
         fixture.insert(i * 7919L % 10_000, i);

@@ -442,7 +442,7 @@ class AclBesideRedisTest {
   };
 
   @Test
-  void shouldAuthorizeRandomCommandsUnderRandomRulesAsRedisDoes() {
+  void shouldEnforceRandomRulesAsRedisDoes() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
     List<String> said = new ArrayList<>();
@@ -493,7 +493,7 @@ class AclBesideRedisTest {
   }
 
   @Test
-  void shouldAuthorizeMigrateKeysAndSortPatternsAsRedisDoes() {
+  void shouldAuthorizeMigrateAndSortAsRedisDoes() {
     talk.say(0, "ACL", "SETUSER", "m", "+@all", "%R~read*", "%W~write*", "%RW~rw*");
     for (String key : List.of("rw", "read", "write")) {
       talk.say(0, "ACL", "DRYRUN", "m", "MIGRATE", "h", "1", key, "0", "5");

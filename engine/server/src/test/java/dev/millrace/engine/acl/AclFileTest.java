@@ -54,7 +54,7 @@ class AclFileTest {
   }
 
   @Test
-  void shouldRejectAUserWhoseNameAndRulesAreASingleArgument() {
+  void shouldRejectAUsernameContainingSpaces() {
     assertThatThrownBy(() ->
             InProcessServer.start(
                 directory, "--appendonly", "no", "--user", "app on >secret ~* +@all"))

@@ -432,7 +432,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldDigestAnyDatasetOfStringsAsRedisDoes() {
+  void debugDigestOfStringKeysShouldMatchRedis() {
     long seed = 42;
     RandomGenerator seeded = new SplittableRandom(seed);
     try (AdminFixture admin = new AdminFixture(1)) {
@@ -471,7 +471,7 @@ class AdminBesideRedisTest {
   }
 
   @Test
-  void shouldAnswerTheOtherServerCommandsAsRedisDoes() {
+  void miscellaneousServerCommandsShouldMatchRedis() {
     try (AdminFixture admin = new AdminFixture()) {
       for (int client = 0; client < 2; client++) {
         admin.same(

@@ -80,7 +80,7 @@ class AdminServerTest {
   }
 
   @Test
-  void shouldPersistTheMasterSetBySentinelsReconfigurationTransaction() throws Exception {
+  void sentinelReconfigurationShouldPersistTheNewMaster() throws Exception {
     one.sendRaw(
         """
         MULTI
@@ -99,7 +99,7 @@ class AdminServerTest {
   }
 
   @Test
-  void aTransactionThatWritesFilesShouldCompleteAndReplyInOrder() {
+  void aTransactionWithFileIoShouldReplyInOrder() {
     one.sendRaw(
         """
         SET k 1

@@ -29,7 +29,7 @@ class DuplexSocketTest {
       };
 
   @Test
-  void shouldSendQueuedDataOnConnectAndCloseWhenTheReceiverReturns() throws Exception {
+  void shouldSendQueuedDataAfterConnecting() throws Exception {
     try (LocalPeer peer = new LocalPeer()) {
       DuplexSocket socket = DuplexSocket.to(peer.endpoint(), Transport.plain(64), "test");
       socket.send(bytes("one"));

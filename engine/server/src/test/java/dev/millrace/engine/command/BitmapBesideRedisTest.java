@@ -41,7 +41,7 @@ class BitmapBesideRedisTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3})
   @Tag("long")
-  void shouldReplyAndPropagateAsRedisDoesWithTheRemainingSeeds(long seed) throws IOException {
+  void shouldMatchRedisWithMoreSeeds(long seed) throws IOException {
     shouldReplyAndPropagateAsRedisDoes(seed);
   }
 }

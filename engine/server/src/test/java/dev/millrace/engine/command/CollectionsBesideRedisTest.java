@@ -22,7 +22,7 @@ class CollectionsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
-  void shouldAnswerAndPropagateForHashesAsRedisDoes(long seed) throws IOException {
+  void hashCommandsShouldMatchRedis(long seed) throws IOException {
     RealRedis redis = RealRedis.start("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {
       HashMix mix = new HashMix(both, new SplittableRandom(seed), CLIENTS);
@@ -35,14 +35,14 @@ class CollectionsBesideRedisTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4})
   @Tag("long")
-  void shouldAnswerAndPropagateForHashesAsRedisDoesWithTheRemainingSeeds(long seed)
+  void hashCommandsShouldMatchRedisWithMoreSeeds(long seed)
       throws IOException {
-    shouldAnswerAndPropagateForHashesAsRedisDoes(seed);
+    hashCommandsShouldMatchRedis(seed);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
-  void shouldAnswerAndPropagateForSetsAsRedisDoes(long seed) throws IOException {
+  void deterministicSetCommandsShouldMatchRedis(long seed) throws IOException {
     RealRedis redis = RealRedis.start("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {
       SetMix mix = new SetMix(both, new SplittableRandom(seed), CLIENTS, false);
@@ -54,7 +54,7 @@ class CollectionsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5})
-  void setCommandsIncludingRandomMemberCommandsShouldMatchRedis(long seed) {
+  void allSetCommandsShouldReplyAsRedisDoes(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, CLIENTS)) {
       SetMix mix = new SetMix(both, new SplittableRandom(seed), CLIENTS, true);
       mix.run(COMMANDS);
@@ -86,7 +86,7 @@ class CollectionsBesideRedisTest {
         "SMOVE set other 1",
         "SPOP set 0"
       })
-  void aLoweredEncodingLimitShouldTriggerTheSameConversionsAsInRedis(String command) {
+  void encodingsShouldMatchRedisAfterLimitsAreLowered(String command) {
     try (SideBySide both = new SideBySide("seed 1", 1, 1)) {
       for (int i = 1; i <= 5; i++) {
         both.same(0, "HSET", "hash", "f" + i, "1");
@@ -140,7 +140,7 @@ class CollectionsBesideRedisTest {
   }
 
   @Test
-  void hscanAndSscanWithASmallCountShouldReturnEachElementOnce() {
+  void hscanAndSscanShouldReturnEachElementOnce() {
     try (CommandRunner runner = new CommandRunner(1)) {
       for (int i = 0; i < 3000; i++) {
         runner.wire("HSET", "hash", "f" + i, "v" + i);

@@ -53,7 +53,7 @@ class DeclarationsBesideRedisTest {
   }
 
   @Test
-  void shouldDeclareEveryCommandOfTheseGroups() {
+  void shouldDeclareEveryRedisDataCommand() {
     List<String> expected = new ArrayList<>();
     Object docs = redis.client().call("COMMAND", "DOCS");
     Map<String, Object> all = pairs(docs);

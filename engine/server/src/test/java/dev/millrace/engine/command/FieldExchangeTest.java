@@ -40,7 +40,7 @@ class FieldExchangeTest {
         "HPERSIST h FIELDS 1 a",
         "SORT names ALPHA GET *->a STORE out"
       })
-  void aWriteShouldFirstDeleteAHashWhoseLastFieldHasExpired(String write) {
+  void aWriteShouldFirstDeleteAFullyExpiredHash(String write) {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "RPUSH names h");
       wire(runner, "HSETEX h PX 9 FIELDS 1 a 1");
@@ -106,7 +106,7 @@ class FieldExchangeTest {
   }
 
   @Test
-  void hsetexShouldSetFieldsAndTtlsOnlyIfItsConditionIsMet() {
+  void hsetexShouldHonorConditionsAndTtlOptions() {
     try (CommandRunner runner = new CommandRunner(1)) {
       assertThat(wire(runner, "HSETEX h FXX FIELDS 1 a 1")).isEqualTo(":0\r\n");
       assertThat(wire(runner, "EXISTS h")).isEqualTo(":0\r\n");

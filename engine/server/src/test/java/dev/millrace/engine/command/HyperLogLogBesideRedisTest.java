@@ -22,7 +22,7 @@ class HyperLogLogBesideRedisTest {
 
   @ParameterizedTest
   @CsvSource({"1, 3000", "2, 300", "3, 40", "4, 0"})
-  void shouldReplyStoreAndPropagateAsRedisDoes(long seed, int sparseBytesMax) throws IOException {
+  void randomCommandsShouldMatchRedis(long seed, int sparseBytesMax) throws IOException {
     RealRedis redis =
         RealRedis.start(
             "--appendonly",
@@ -53,7 +53,7 @@ class HyperLogLogBesideRedisTest {
   }
 
   @Test
-  void shouldDumpWhatRedisDumps() {
+  void dumpPayloadsShouldBeCompatibleWithRedis() {
     RealRedis redis = RealRedis.start("--rdbcompression", "no");
     try (SideBySide both = new SideBySide(redis, "dump", 1, 1)) {
       for (int i = 0; i < 3_000; i++) {

@@ -278,7 +278,7 @@ class HashTypeTest {
   }
 
   @Test
-  void aScanShouldReturnEveryStableFieldWhileTheTableGrowsAndShrinks() {
+  void scanShouldMissNoFieldDuringResizes() {
     try (ValueFixture fixture = new ValueFixture(1)) {
       HashType type = fixture.types.hashes();
       long entry = fill(fixture, "k", 1000);
@@ -307,7 +307,7 @@ class HashTypeTest {
   }
 
   @Test
-  void l6_aLargeHashIsFreedInSlices() {
+  void l6_aLargeHashIsFreedIncrementally() {
     try (ValueFixture fixture = new ValueFixture(1)) {
       long other = fixture.bytesInEntries();
       long entry = fill(fixture, "k", 20_000);

@@ -45,7 +45,7 @@ class ListTypeTest {
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5, 6})
   @Tag("long")
-  void shouldAgreeWithAListUnderRandomChangesWithTheRemainingSeeds(long seed) throws IOException {
+  void shouldAgreeWithAListWithMoreSeeds(long seed) throws IOException {
     shouldAgreeWithAListUnderRandomChanges(seed);
   }
 
@@ -344,7 +344,7 @@ class ListTypeTest {
   }
 
   @Test
-  void shouldKeepAListOfAFewElementsInsideItsEntry() {
+  void shouldStoreAShortListInline() {
     try (ValueFixture fixture = new ValueFixture(1)) {
       long before = fixture.bytesInEntries();
       fill(fixture, "k", 10, "0123456789abcdef");

@@ -360,7 +360,7 @@ class SetTypeTest {
   }
 
   @Test
-  void l6_aLargeSetIsFreedInSlices() {
+  void l6_aLargeSetIsFreedIncrementally() {
     try (ValueFixture fixture = new ValueFixture(1)) {
       SetType type = fixture.types.sets();
       long other = fixture.bytesInEntries();

@@ -370,7 +370,7 @@ class StreamTypeTest {
   }
 
   @Test
-  void shouldFreeADestroyedGroupInSlices() {
+  void shouldFreeADestroyedConsumerGroupIncrementally() {
     long stream = create(KEY);
     long before = fixture.bytesInEntries();
     for (int round = 0; round < 2; round++) {
@@ -393,7 +393,7 @@ class StreamTypeTest {
   }
 
   @Test
-  void shouldFreeALargeStreamInSlices() {
+  void shouldFreeALargeStreamIncrementally() {
     long before = fixture.bytesInEntries();
     long stream = create(KEY);
     fixture.limits.streamNodeMaxEntries = 2;

@@ -34,7 +34,7 @@ class HeavyKeysTest {
   }
 
   @Test
-  void keysThatBecomeHotLateShouldBeFoundAndNeverOverstated() {
+  void shouldFindKeysThatBecomeHotLate() {
     SplittableRandom random = new SplittableRandom(1);
     Map<String, Long> exact = new HashMap<>();
     for (int i = 0; i < 400_000; i++) {
@@ -54,7 +54,7 @@ class HeavyKeysTest {
   }
 
   @Test
-  void l7_aLongNameShouldBeShortenedVisibly() {
+  void l7_aLongKeyNameShouldBeTruncated() {
     String kept = "x".repeat(HeavyKeys.NAME_BYTES_MAX);
     add(kept, 2);
     add(kept + "yz", 1);

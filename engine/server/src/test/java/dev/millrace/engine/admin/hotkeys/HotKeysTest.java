@@ -23,7 +23,7 @@ class HotKeysTest {
   }
 
   @Test
-  void transactionsScriptsAndBlockedCommandsShouldBeChargedOnce() {
+  void nestedAndBlockedCommandsShouldBeCountedOnce() {
     run("HOTKEYS START METRICS 1 NET");
     List.of("MULTI", "SET m 1", "EXEC", "EVAL redis.call('get','inner') 1 outer")
         .forEach(this::run);
@@ -38,7 +38,7 @@ class HotKeysTest {
   }
 
   @Test
-  void aMalformedCommandInsideOnceShouldChargeNoKey() {
+  void aMalformedWrappedCommandShouldNotBeCounted() {
     run("HOTKEYS START METRICS 1 NET");
     run("MILLRACE ONCE session 1 ZUNIONSTORE to 9 from");
     assertThat(run("HOTKEYS GET")).endsWith("by-net-bytes, []]]");

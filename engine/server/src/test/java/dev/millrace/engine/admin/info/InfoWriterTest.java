@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class InfoWriterTest {
   @Test
-  void aFixedNumberIsWhatStringFormatWrites() {
+  void decimalFormattingShouldMatchStringFormat() {
     SplittableRandom random = new SplittableRandom(64);
     assertThat(InfoWriter.fixed(1.005, 2)).isEqualTo("1.01");
     for (int i = 0; i < 20_000; i++) {

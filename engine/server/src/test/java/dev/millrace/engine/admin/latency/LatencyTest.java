@@ -88,7 +88,7 @@ class LatencyTest {
   }
 
   @Test
-  void shouldDrawEverySampleInItsColumn() throws Exception {
+  void theGraphShouldHaveOneColumnPerSample() throws Exception {
     config.set(List.of("latency-monitor-threshold", "1"), false);
     for (long millis : new long[] {10, 20, 55}) {
       monitor.took("command", millis * 1_000_000);

@@ -104,7 +104,7 @@ class SlowlogTest {
   }
 
   @Test
-  void aNegativeThresholdShouldLogNothingAndZeroEverything() throws Exception {
+  void shouldSupportNegativeAndZeroThresholds() throws Exception {
     config.set(List.of("slowlog-log-slower-than", "-1"), false);
     ran(SLOW_NANOS, "get", "a");
     assertThat(log.slow.size()).isZero();

@@ -15,7 +15,7 @@ class MigrateExchangeTest {
   private static final int VALUE_BYTES = 20_000_000;
 
   @Test
-  void shouldHoldValuesOffHeapUntilItIsClosed() {
+  void shouldBufferValuesOffHeap() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long mapped = Pages.mappedBytes();
     try (Region value = new Region(VALUE_BYTES);
