@@ -50,7 +50,7 @@ public final class Millrace {
   /** Runs the command, and exits with its status if that is nonzero. */
   public static void main(String[] arguments) {
     System.setProperty(OwnProcess.OWN_PROCESS, "true");
-    // A server started from here still logs according to its loglevel.
+    // The tools log only errors. A server started from here still logs according to its loglevel.
     System.setProperty(OwnProcess.QUIET, "true");
     // The JDK's HTTP server, which serves a backup's metrics, has no limits by default.
     System.setProperty("jdk.httpserver.maxConnections", "64");
@@ -79,8 +79,8 @@ public final class Millrace {
         new CommandLine(new Millrace()) {
           @Override
           public ParseResult parseArgs(String... arguments) {
-            // For these commands an argument with @ is a key or a Unix time, not a file of
-            // arguments.
+            // Disable @file expansion for commands in which an @ argument is a key name or a Unix
+            // time.
             setExpandAtFiles(arguments.length == 0 || !arguments[0].matches("history|restore|aof"));
             return super.parseArgs(arguments);
           }
@@ -109,13 +109,19 @@ public final class Millrace {
     return line;
   }
 
-  /** Subcommands do not inherit the version, and their {@code --version} would print nothing. */
+  /**
+   * Sets the version on every subcommand, because their {@code --version} would otherwise print
+   * nothing.
+   */
   private static void setVersion(CommandLine command) {
     command.getCommandSpec().version(Release.PRODUCT);
     command.getSubcommands().values().forEach(Millrace::setVersion);
   }
 
-  /** As a path, {@code s3://bucket} would be a local directory named {@code s3:}. */
+  /**
+   * Parses a local path and rejects URLs. Otherwise {@code s3://bucket} would mean a directory
+   * named {@code s3:}.
+   */
   private static Path localPath(String text) {
     if (BucketAddress.isUrl(text)) {
       throw new CommandLine.TypeConversionException("expected a local path, not a URL");
@@ -123,7 +129,10 @@ public final class Millrace {
     return Path.of(text);
   }
 
-  /** The server; the launcher script starts it directly, with a heap of its own. */
+  /**
+   * The {@code server} subcommand. The launcher script bypasses it, to start the server with its
+   * own heap settings.
+   */
   @Command(name = "server", description = "Run the server. Takes redis.conf and its directives.")
   private static final class ServerCommand implements Callable<Integer> {
     @Unmatched private List<String> arguments = new ArrayList<>();
@@ -135,7 +144,10 @@ public final class Millrace {
     }
   }
 
-  /** A Sentinel; the launcher script starts it directly too. */
+  /**
+   * The {@code sentinel} subcommand. The launcher script bypasses it and starts the Sentinel
+   * directly.
+   */
   @Command(
       name = "sentinel",
       description =
@@ -151,7 +163,9 @@ public final class Millrace {
     }
   }
 
-  /** A voter; the launcher script starts it directly too. */
+  /**
+   * The {@code voter} subcommand. The launcher script bypasses it and starts the voter directly.
+   */
   @Command(
       name = "voter",
       description =

@@ -27,7 +27,7 @@ import java.util.jar.JarFile;
  * <p>Immutable; any thread.
  */
 final class BundledJars {
-  /** The resource names of the jars, separated by colons. */
+  /** The index resource, which lists the jars' resource names separated by colons. */
   private static final String INDEX = "META-INF/millrace/classpath";
 
   private final Map<String, JarFile> jars = new LinkedHashMap<>();
@@ -45,7 +45,10 @@ final class BundledJars {
     return bundled;
   }
 
-  /** Random access needs a file. It is deleted once it is open, so a crash leaves nothing. */
+  /**
+   * Copies a jar to a temporary file for random access. The file is unlinked once open, so a crash
+   * leaves nothing behind.
+   */
   private static JarFile openCopy(ClassLoader application, String name) throws IOException {
     Path copy = Files.createTempFile("millrace-", ".jar");
     try {
@@ -70,7 +73,7 @@ final class BundledJars {
     return in;
   }
 
-  /** The entries of this name, in class path order. */
+  /** Returns the URLs of all jar entries with this name, in class path order. */
   List<URL> find(String name) {
     List<URL> found = new ArrayList<>();
     jars.forEach((jarName, jar) -> {
@@ -90,7 +93,7 @@ final class BundledJars {
     }
   }
 
-  /** Opens the one entry that its URL names. */
+  /** A URL handler that opens one fixed jar entry. */
   private static final class EntryHandler extends URLStreamHandler {
     private final JarFile jar;
     private final JarEntry entry;

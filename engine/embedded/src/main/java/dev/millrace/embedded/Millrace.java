@@ -66,12 +66,18 @@ public final class Millrace implements AutoCloseable {
     return new Setup(null, List.of()).start();
   }
 
-  /** A server that persists its data in this directory, which is created if it is missing. */
+  /**
+   * Configures a server that persists its data in this directory, which is created if it is
+   * missing.
+   */
   public static Setup in(Path directory) {
     return new Setup(directory, List.of());
   }
 
-  /** A server with a directive of {@code redis.conf}, as {@code with("maxmemory", "100mb")}. */
+  /**
+   * Configures a server with a {@code redis.conf} directive, such as {@code with("maxmemory",
+   * "100mb")}.
+   */
   public static Setup with(String directive, String... values) {
     return new Setup(null, List.of()).with(directive, values);
   }
@@ -86,7 +92,7 @@ public final class Millrace implements AutoCloseable {
       this.directives = directives;
     }
 
-    /** A copy with one more directive. */
+    /** Returns a copy of this configuration with one more directive. */
     public Setup with(String directive, String... values) {
       List<String> more = new ArrayList<>(directives);
       more.add("--" + directive);
@@ -113,7 +119,8 @@ public final class Millrace implements AutoCloseable {
     private List<String> options() {
       List<String> options = new ArrayList<>(List.of("--bind", HOST));
       if (directory == null) {
-        // No server will load these files, but the change stream is read from the AOF.
+        // A temporary server needs no persistence, unless it serves the change stream, which reads
+        // the AOF.
         boolean needsAof = directives.stream().anyMatch("--change-stream-key"::equalsIgnoreCase);
         options.addAll(List.of("--appendonly", needsAof ? "yes" : "no", "--save", ""));
       }

@@ -37,12 +37,12 @@ public final class MillraceExtension
   private Lifetime lifetime = Lifetime.TEST_CLASS;
   private @Nullable Millrace server;
 
-  /** A server in a temporary directory. */
+  /** Creates an extension whose server runs in a temporary directory. */
   public MillraceExtension() {
     start = Millrace::start;
   }
 
-  /** A server with this configuration. */
+  /** Creates an extension whose server uses the given configuration. */
   public MillraceExtension(Millrace.Setup setup) {
     start = setup::start;
   }
@@ -104,7 +104,7 @@ public final class MillraceExtension
     }
   }
 
-  /** JUnit closes it at the end of the test run. */
+  /** Stops the server when JUnit closes this resource at the end of the test run. */
   @SuppressWarnings("deprecation") // Before 5.13, JUnit closes only a CloseableResource.
   private final class EndOfRun implements AutoCloseable, ExtensionContext.Store.CloseableResource {
     @Override

@@ -7,7 +7,10 @@ import java.util.List;
 final class RequiredFlags {
   private static final Module BASE = Object.class.getModule();
 
-  /** The server runs in an unnamed module, even if this class is on the module path. */
+  /**
+   * The module whose access is checked. The server always runs in an unnamed module, even if this
+   * class is on the module path.
+   */
   private static final Module HERE = ClassLoader.getSystemClassLoader().getUnnamedModule();
 
   private RequiredFlags() {}

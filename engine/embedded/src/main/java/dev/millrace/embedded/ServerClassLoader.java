@@ -12,14 +12,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the server and its libraries from the {@link BundledJars}, and hides the application's
- * class path from them (docs/decisions/0036). They share only the JDK with the application, and
- * SLF4J if the application has it, so that the server log goes where the application's log goes.
+ * Loads the server and its libraries from the {@link BundledJars}, isolated from the application's
+ * class path (docs/decisions/0036). Only the JDK and, if present, the application's SLF4J are
+ * shared. Sharing SLF4J sends the server log to the application's log.
  *
  * <p>Threads: any.
  */
 final class ServerClassLoader extends ClassLoader {
-  /** The package of this artifact whose classes use the engine. */
+  /**
+   * The package of the bridge classes that call the engine, which this loader must define itself.
+   */
   static final String ISOLATED = "dev.millrace.embedded.isolated.";
 
   private static @Nullable ServerClassLoader shared;
@@ -32,8 +34,9 @@ final class ServerClassLoader extends ClassLoader {
   private final boolean sharesLogging;
 
   /**
-   * The application's loader is the parent although nothing is delegated to it by default: Log4j
-   * finds the application's configuration by walking up the parents.
+   * Makes the application's class loader the parent, because Log4j finds the application's
+   * configuration by walking up the parents. Class loading is not delegated to the parent by
+   * default.
    */
   private ServerClassLoader(ClassLoader application) throws IOException {
     super("millrace", application);
@@ -50,7 +53,10 @@ final class ServerClassLoader extends ClassLoader {
     return shared;
   }
 
-  /** Logging libraries look for their configuration through the context class loader. */
+  /**
+   * Initializes SLF4J on the caller's thread, because logging libraries find their configuration
+   * through the context class loader.
+   */
   private void initializeLogging() {
     try {
       loadClass("org.slf4j.LoggerFactory").getMethod("getILoggerFactory").invoke(null);
@@ -60,10 +66,11 @@ final class ServerClassLoader extends ClassLoader {
   }
 
   /**
-   * Runs work on a new thread that has this as its context class loader, and waits for the result.
-   * {@code ServiceLoader} then finds the server's plugins, and the server's threads inherit the
-   * loader. An interrupt of the caller stays pending and does not reach the work, where it would
-   * close files and leave a server half started or half stopped.
+   * Runs work on a new thread with this context class loader, and waits for the result. {@code
+   * ServiceLoader} then finds the server's plugins, and the server's threads inherit the loader.
+   *
+   * <p>Interrupting the caller does not interrupt the work; the interrupt stays pending. Otherwise
+   * it would close files and leave the server half started or half stopped.
    */
   <T> T call(Supplier<T> work) {
     try {

@@ -37,17 +37,17 @@ public class ServerProcess implements AutoCloseable {
   private static final int LOG_LINES_SHOWN = 30;
 
   /**
-   * This range, and the bus and Raft ports at {@code port + 10000}, are below the ephemeral ports
-   * of Linux, macOS and Windows.
+   * The start of the port range. The range is below the ephemeral ports of Linux, macOS and
+   * Windows, as are the bus and Raft ports at {@code port + 10000}.
    */
   private static final int FIRST_PORT = 10_000;
 
   private static final int PORTS = 10_000;
 
-  /** The distance between the first ports of processes with consecutive PIDs. */
+  /** Multiplies the PID to pick a starting port, so that concurrent processes start far apart. */
   private static final int PORT_STRIDE = 1009;
 
-  /** The lock file. A process reserves a port by locking the byte at that offset. */
+  /** The lock file for port reservations. A process reserves port N by locking byte N. */
   private static final Path CLAIMS =
       Path.of(
           System.getProperty("java.io.tmpdir"),
@@ -96,13 +96,15 @@ public class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Returns a free port that should stay free until a server binds it. It is outside the ephemeral
-   * range, and is reserved against this user's other processes until this one exits.
+   * Returns a free port that should stay free until a server binds it. The port is outside the
+   * ephemeral range. A file lock keeps this user's other processes from picking it until this JVM
+   * exits.
    */
   public static synchronized int freePort() {
     for (int tries = 0; tries < PORTS; tries++) {
       int port = FIRST_PORT + Math.floorMod(NEXT_PORT.getAndIncrement(), PORTS);
-      // Probing a port that another process has reserved could make its server fail to bind.
+      // Reserve the port before test-binding it, or the test could make another process's bind
+      // fail.
       if (!claim(port)) {
         continue;
       }
@@ -130,7 +132,8 @@ public class ServerProcess implements AutoCloseable {
       // The range has wrapped around, and this process already holds the lock.
       return true;
     } catch (IOException e) {
-      // Without a lock file, rely on processes starting at distant ports.
+      // If the lock file is unusable, rely on each process starting at a different part of the port
+      // range.
       return true;
     }
   }
@@ -218,7 +221,7 @@ public class ServerProcess implements AutoCloseable {
   }
 
   private void signal(String signal) throws IOException, InterruptedException {
-    // Every shell has kill built in; the program of that name is missing on minimal systems.
+    // Use the shell's built-in kill, because minimal systems have no kill executable.
     String command = "kill -s " + signal + " " + process.pid();
     if (new ProcessBuilder("/bin/sh", "-c", command).start().waitFor() != 0) {
       throw new IOException("cannot send SIG" + signal + " to " + name);
@@ -252,7 +255,7 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Its exit status, once it has ended. */
+  /** The process's exit status. Valid only after the process has exited. */
   public final int exitStatus() {
     return process.exitValue();
   }

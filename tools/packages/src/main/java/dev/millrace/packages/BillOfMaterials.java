@@ -19,9 +19,17 @@ public final class BillOfMaterials {
   private BillOfMaterials() {}
 
   /**
-   * The arguments are the output of CycloneDX's Maven plugin, the directory {@code embedded}, the
-   * package's directory {@code lib}, the JDK's {@code release} file, the directory to write to, and
-   * for the image its root directory. The class path must contain the libraries' original jars.
+   * Generates both files. The class path must contain the libraries' original jars. The arguments
+   * are:
+   *
+   * <ol>
+   *   <li>the output of CycloneDX's Maven plugin
+   *   <li>the directory {@code embedded}
+   *   <li>the package's {@code lib} directory
+   *   <li>the JDK's {@code release} file
+   *   <li>the output directory
+   *   <li>for the container image only, its root directory
+   * </ol>
    */
   public static void main(String[] arguments) throws IOException {
     List<Path> paths = Stream.of(arguments).map(Path::of).toList();
@@ -68,7 +76,10 @@ public final class BillOfMaterials {
     return new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create().toJson(sbom) + "\n";
   }
 
-  /** Lists the components, and then each distinct text once, under the names of its components. */
+  /**
+   * Lists the components, then prints each distinct licence text once, headed by the components
+   * that use it.
+   */
   static String notices(List<Component> components) {
     StringBuilder out =
         new StringBuilder(

@@ -23,7 +23,7 @@ record Jar(Path file) {
     return NATIVE.matcher(entry).matches();
   }
 
-  /** The names of its classes and native libraries. */
+  /** The names of the jar's class files and native libraries. */
   List<String> code() throws IOException {
     try (ZipFile zip = new ZipFile(file.toFile())) {
       return zip.stream()

@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Reads and builds JSON in which a missing member and an empty one mean the same. */
+/** JSON helpers that treat a missing member and an empty member as equivalent. */
 final class Json {
   private Json() {}
 

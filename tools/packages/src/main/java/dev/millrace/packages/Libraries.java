@@ -21,8 +21,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the libraries whose code is in the bundled jars. Maven's list says what could be there; the
- * entries of the jars decide. Code of unknown origin or without a licence fails the build.
+ * Finds the libraries whose code is in the bundled jars. Maven's dependency list supplies the
+ * candidates, which are checked against the actual jar entries. Code of unknown origin or without a
+ * licence fails the build.
  */
 final class Libraries {
   private static final String OWN_GROUP = "dev.millrace";
@@ -33,8 +34,8 @@ final class Libraries {
   private final List<JsonObject> rules;
 
   /**
-   * Reads {@code components.json} in {@code embedded}, which describes what jars contain without
-   * declaring it: native libraries, and shaded classes that lack a {@code pom.properties}.
+   * Reads {@code components.json} from the {@code embedded} directory. That file lists undeclared
+   * jar contents: native libraries, and shaded classes without a {@code pom.properties}.
    */
   Libraries(Path embedded) throws IOException {
     this.embedded = embedded;
@@ -100,7 +101,8 @@ final class Libraries {
     }
     List<Component> parts = shaded(jar, Json.text(library, "name"));
     parts.addAll(undeclared(jar, code));
-    // A port, such as RE2/J, is under the licence of its original, which is listed as a part.
+    // Accept a licence text from a subcomponent: a port such as RE2/J uses the original project's
+    // licence.
     boolean hasText =
         !notices.isEmpty() || parts.stream().anyMatch(part -> !part.notices().isEmpty());
     if (licenses.isEmpty() || !hasText) {

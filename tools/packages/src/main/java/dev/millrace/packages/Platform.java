@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The components below the jars: the Java runtime and, in the image, Debian's packages. */
+/**
+ * Describes the platform components for the SBOM: the Java runtime and the image's Debian packages.
+ */
 final class Platform {
   private Platform() {}
 
-  /** The runtime that jlink has made from the JDK with this {@code release} file. */
+  /** Describes the bundled jlink runtime, using the JDK's {@code release} file. */
   static Component runtime(Path release) throws IOException {
     String text = Files.readString(release);
     String version = field(text, "JAVA_RUNTIME_VERSION");

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 public final class AofCommands {
   private AofCommands() {}
 
-  /** The group with its commands, which print to {@code out}. */
+  /** Builds the {@code aof} command and its subcommands, which print to {@code out}. */
   public static CommandLine commandLine(PrintWriter out) {
     return new CommandLine(new AofCommands())
         .addSubcommand(new InspectCommand(out))

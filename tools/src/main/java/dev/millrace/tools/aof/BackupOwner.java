@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deployment whose dataset a backup holds: the file or object {@code deployment} at its root.
- * Millrace 0.2.0 neither writes nor reads it.
+ * Identifies the deployment that a backup belongs to. It is stored in the file or object {@code
+ * deployment} at the backup's root. Millrace 0.2.0 neither writes nor reads that file.
  *
  * <pre>
  *   since MILLIS
@@ -17,20 +17,20 @@ import org.jspecify.annotations.Nullable;
  *   former ID        any number
  * </pre>
  *
- * @param sinceMillis when it became the owner
- * @param name from {@code --deployment}; empty if the addresses identify it
- * @param addresses those that its writers were given, oldest first
- * @param formerIds the replication or node IDs of a dataset that this owner followed in the backup
- *     without proof that they are related
+ * @param sinceMillis when this deployment became the backup's owner
+ * @param name the value of {@code --deployment}; empty if the addresses identify the deployment
+ * @param addresses the server addresses given to the backup processes, oldest first
+ * @param formerIds the replication or node IDs of the backup's previous dataset, if that dataset
+ *     was not proven to be related
  */
 public record BackupOwner(
     long sinceMillis, String name, List<String> addresses, List<String> formerIds) {
-  /** Its name. */
+  /** The name of the file or object that records the backup's owner. */
   public static final String FILE = "deployment";
 
   private static final int ADDRESSES_MAX = 100;
 
-  /** Reads it; null if the backup does not record one. */
+  /** Reads a backup's owner; null if none is recorded. */
   public static @Nullable BackupOwner of(Location location) throws IOException {
     String text = location.text(FILE);
     if (text == null) {
@@ -59,7 +59,7 @@ public record BackupOwner(
         .toList();
   }
 
-  /** The file's content. */
+  /** Formats this record as the content of the {@code deployment} file. */
   public String text() {
     StringBuilder text = new StringBuilder("since " + sinceMillis + "\n");
     text.append(name.isEmpty() ? "" : "name " + name + "\n");
@@ -68,22 +68,25 @@ public record BackupOwner(
     return text.toString();
   }
 
-  /** What messages and {@code --replace-deployment} call it. */
+  /**
+   * The deployment's name or latest address, as used in messages and by {@code
+   * --replace-deployment}.
+   */
   public String label() {
     return name.isEmpty() ? addresses.getLast() : name;
   }
 
-  /** Whether both have one name, or no name and an address in common. */
+  /** Whether two deployments have the same name or, if both are unnamed, share an address. */
   public boolean isSameAs(BackupOwner other) {
     return name.equals(other.name) && (!name.isEmpty() || sharesAddressWith(other));
   }
 
-  /** Whether writers of both were given the same address. */
+  /** Whether the two deployments have a server address in common. */
   public boolean sharesAddressWith(BackupOwner other) {
     return !Collections.disjoint(addresses, other.addresses);
   }
 
-  /** Also has the name and the addresses under which it has now appeared. */
+  /** Returns a copy that takes the other record's name and adds its addresses. */
   public BackupOwner alsoKnownAs(BackupOwner other) {
     List<String> all =
         Stream.concat(addresses.stream(), other.addresses.stream()).distinct().toList();
@@ -94,7 +97,7 @@ public record BackupOwner(
         formerIds);
   }
 
-  /** Follows the dataset with these IDs. */
+  /** Returns a copy that records these IDs as those of the backup's previous dataset. */
   public BackupOwner after(List<String> ids) {
     return new BackupOwner(sinceMillis, name, addresses, ids);
   }

@@ -17,8 +17,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a base against the ledger's length and checksum if recorded, or else by parsing the RDB
- * and checking its trailing checksum.
+ * Verifies a base snapshot against the length and checksum in the ledger. If the ledger has no
+ * record, parses the RDB and checks its trailing checksum instead.
  */
 final class BaseCheck {
   private static final int PIECE_BYTES = 1 << 20;

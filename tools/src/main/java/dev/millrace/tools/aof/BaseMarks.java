@@ -17,9 +17,14 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the {@link CopyMarks} in a base, without loading it. */
+/**
+ * Finds the slot migration marker keys ({@link CopyMarks}) in a base snapshot, without loading the
+ * dataset.
+ */
 final class BaseMarks implements RdbVisitor {
-  /** A generous upper bound, because a base does not record its server's database count. */
+  /**
+   * The assumed maximum number of databases, because an RDB does not record the configured number.
+   */
   private static final int DATABASES = 1000;
 
   private static final long WINDOW_BYTES = 8 << 20;
@@ -32,7 +37,10 @@ final class BaseMarks implements RdbVisitor {
     this.unskippable = unskippable;
   }
 
-  /** The slots of each mark. A base that cannot hold one is not parsed. */
+  /**
+   * Returns the slots covered by each migration marker key. Skips parsing if a byte search finds no
+   * marker.
+   */
   static List<BitSet> of(@Nullable Path base) throws IOException {
     if (base == null) {
       return List.of();
@@ -50,7 +58,10 @@ final class BaseMarks implements RdbVisitor {
     }
   }
 
-  /** Maps overlapping windows, so that a large base does not become resident. */
+  /**
+   * Searches the file for the marker key prefix. Maps overlapping chunks one at a time, to limit
+   * memory use.
+   */
   private static boolean mayBeIn(FileChannel file) throws IOException {
     for (long at = 0; at < file.size(); at += WINDOW_BYTES) {
       long length = Math.min(WINDOW_BYTES + PREFIX.length, file.size() - at);
@@ -64,14 +75,14 @@ final class BaseMarks implements RdbVisitor {
   }
 
   /**
-   * Whether the marker key prefix occurs in these bytes. It has no repetition, so LZF leaves it
-   * intact.
+   * Whether the marker key prefix occurs in these bytes. This works on LZF-compressed keys too,
+   * because the prefix has no repetition to compress.
    */
   static boolean mayBeIn(MemorySegment bytes) {
     int matched = 0;
     for (long at = 0; at < bytes.byteSize() && matched < PREFIX.length; at++) {
       byte next = bytes.get(ValueLayout.JAVA_BYTE, at);
-      // The first byte of the prefix does not recur in it.
+      // No backtracking is needed, because the prefix's first byte occurs only once in the prefix.
       matched = next == PREFIX[matched] ? matched + 1 : next == PREFIX[0] ? 1 : 0;
     }
     return matched == PREFIX.length;

@@ -15,30 +15,33 @@ import java.util.List;
 import java.util.NavigableMap;
 
 /**
- * A read-only view of one history as of the time it was opened: a server's AOF, or the part of a
- * backup between two divergence points. A server or backup may be writing concurrently. Subclasses
- * provide the storage.
+ * A read-only view of one linear replication history: a server's AOF, or the part of a backup
+ * between two divergence points. The view is fixed when it is opened, although a server or backup
+ * may still be writing. Subclasses provide the storage.
  *
  * <p>Owned by: one thread.
  */
 public abstract class Branch {
-  /** The name of the directory that a server looks for. */
+  /** The default name of a server's AOF directory. */
   public static final String DIRECTORY = "appendonlydir";
 
-  /** Where a branch stores its checksums and timestamps. */
+  /** The storage format, which determines where checksums and timestamps are kept. */
   public enum Kind {
-    /** In a ledger, if at all: a server's AOF, or a backup of an earlier release. */
+    /**
+     * A server's AOF, or a backup of an earlier release. Any checksums and timestamps are in the
+     * ledger.
+     */
     AOF,
 
-    /** An index for each file or object. */
+    /** A backup, with checksums and timestamps in an index for each file or object. */
     BACKUP
   }
 
   /**
-   * A segment.
+   * One file of the replication stream.
    *
-   * @param end where its usable bytes end
-   * @param problem why it is incomplete; empty if it is not
+   * @param end the offset at which its usable bytes end
+   * @param problem why the segment is incomplete; empty if it is complete
    */
   public record Segment(long start, long end, String problem) {
     public String fileName() {
@@ -47,7 +50,7 @@ public abstract class Branch {
   }
 
   /**
-   * A base.
+   * A base snapshot (RDB).
    *
    * @param millis when it was stored
    */
@@ -65,13 +68,15 @@ public abstract class Branch {
   /** The name of the enclosing directory or prefix, which is the shard name in a cluster backup. */
   abstract String shard();
 
-  /** Where the branch stores its checksums and timestamps. */
+  /** The storage format: a server's AOF or an indexed backup. */
   public abstract Kind kind();
 
-  /** The branch number, which increases with each new branch; 0 without indexes. */
+  /** A number that orders the histories within a backup; 0 if there are no backup indexes. */
   public abstract long identity();
 
-  /** The offset where this branch's own writes start. Earlier bytes duplicate a previous branch. */
+  /**
+   * The offset at which this history diverged from the previous one. Earlier bytes are duplicates.
+   */
   public abstract long ownFrom();
 
   /** The segments, oldest first. */
@@ -83,25 +88,28 @@ public abstract class Branch {
   /** The replication IDs, keyed by the offset at which each took effect. */
   public abstract NavigableMap<Long, ReplicationId> ids();
 
-  /** Why the branch is known to continue beyond {@link #end}; empty if it is not. */
+  /** Describes data that is known to be missing after {@link #end}; empty if nothing is missing. */
   public abstract String missingEnd();
 
-  /** When files were last added; a fallback if there are no time marks. */
+  /** When files were last added. Used as a fallback if the writes have no timestamps. */
   public abstract long modifiedMillis() throws IOException;
 
-  /** Its time marks, in order. */
+  /** Returns the write timestamps in order, as lazily loaded pages. */
   abstract List<BranchTimes.Page> timePages() throws IOException;
 
   /** Reads a base, and throws if it is missing or corrupt. */
   public abstract void verify(Base base) throws IOException;
 
-  /** Compares a segment with its checksums, as far as they cover the bytes before {@code upTo}. */
+  /** Verifies the segment's checksums that cover bytes before offset {@code upTo}. */
   public abstract void verify(Segment segment, long upTo) throws IOException;
 
   /** A local file with the base's content. */
   public abstract Path fileOf(Base base) throws IOException;
 
-  /** Passes the bytes of {@code [from, to)} of one segment, mapped, in one call. */
+  /**
+   * Memory-maps the range {@code [from, to)} of one segment and passes it to the target in one
+   * call.
+   */
   abstract void read(Segment segment, long from, long to, ReplayTarget target) throws IOException;
 
   /** Creates a file with the base's content. */
@@ -124,12 +132,18 @@ public abstract class Branch {
     return List.of();
   }
 
-  /** The offsets of the commands that a power cut may have corrupted, as far as it was verified. */
+  /**
+   * The offsets of commands that a power failure may have corrupted, as found by verification so
+   * far.
+   */
   List<Long> doubts() {
     return List.of();
   }
 
-  /** Whether its stream begins with an empty dataset, and needs no base. */
+  /**
+   * Whether the replication stream starts from an empty dataset, so that no base snapshot is
+   * needed.
+   */
   boolean startsEmpty() {
     return false;
   }
@@ -144,7 +158,7 @@ public abstract class Branch {
     return segments().isEmpty() ? 0 : segments().getLast().end();
   }
 
-  /** The files that are known to be missing or incomplete, without reading the stream. */
+  /** Describes missing or incomplete files, using only metadata. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
     if (bases().isEmpty() && !startsEmpty()) {
@@ -173,7 +187,10 @@ public abstract class Branch {
         : segment.problem();
   }
 
-  /** Passes the bytes of {@code [from, to)}, mapped, a segment at a time. Skips what is missing. */
+  /**
+   * Passes the range {@code [from, to)} to the target, one memory-mapped segment at a time. Skips
+   * missing data.
+   */
   public void read(long from, long to, ReplayTarget target) throws IOException {
     for (Segment segment : segments()) {
       long first = Math.max(from, segment.start());
@@ -192,7 +209,7 @@ public abstract class Branch {
   /** Appends the bytes of {@code [from, to)} to a file. */
   public void copy(long from, long to, WritableByteChannel file) throws IOException {
     long pieceBytes = 8 << 20;
-    // In pieces, so that only one is mapped at a time.
+    // Copy in chunks, to limit how much is memory-mapped at a time.
     for (long at = from; at < to; at += pieceBytes) {
       read(
           at,

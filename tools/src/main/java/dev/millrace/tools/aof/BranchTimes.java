@@ -12,9 +12,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates between the times and the offsets of a {@link Branch}. Marks are read a page at a
- * time, and only where the summaries do not suffice, so months of them take no memory and few
- * requests.
+ * Converts between wall clock times and replication offsets in a {@link Branch}. Timestamps are
+ * loaded a page at a time, and only if the page's summary is not enough. So even months of history
+ * need little memory and few requests.
  *
  * <p>Owned by: one thread.
  */
@@ -22,7 +22,7 @@ public final class BranchTimes {
   /** A period in which writes happened at unknown times. */
   public record Gap(TimeMark from, TimeMark to) {}
 
-  /** Consecutive marks, which are read on demand. */
+  /** A run of consecutive timestamps: a summary, and a source that loads them on demand. */
   record Page(TimeSpan span, Source source) {}
 
   @FunctionalInterface
@@ -38,7 +38,10 @@ public final class BranchTimes {
     this.pages = pages;
   }
 
-  /** The marks from {@code offset} on, in order. It throws {@link UncheckedIOException}. */
+  /**
+   * Iterates over the timestamps from {@code offset} onwards. The iterator may throw {@link
+   * UncheckedIOException}.
+   */
   public Iterator<TimeMark> from(long offset) {
     return pagesWithin(offset, branch.end()).stream()
         .flatMap(page -> {
@@ -61,14 +64,14 @@ public final class BranchTimes {
     return marks.stream().filter(mark -> mark.offset() >= from && mark.offset() <= to).toList();
   }
 
-  /** The summary of a page's marks between two offsets; null if it has none there. */
+  /** Summarizes a page's timestamps between two offsets; null if there are none in that range. */
   private static @Nullable TimeSpan spanWithin(Page page, long from, long to) throws IOException {
     return page.span.first().offset() >= from && page.span.last().offset() <= to
         ? page.span
         : TimeSpan.of(within(page.source.read(), from, to));
   }
 
-  /** The first mark that can be restored; null when there is none. */
+  /** The earliest timestamp to which a restore is possible, or null. */
   public @Nullable TimeMark first() throws IOException {
     for (Page page : pagesWithin(branch.start(), branch.end())) {
       TimeSpan span = spanWithin(page, branch.start(), branch.end());
@@ -79,15 +82,17 @@ public final class BranchTimes {
     return null;
   }
 
-  /** The time of the last mark, even if its data is lost; 0 without marks. Reads no page. */
+  /**
+   * The latest recorded time, even if its data is lost; 0 if there are no timestamps. Does no I/O.
+   */
   public long latestMillis() {
     return pages.isEmpty() ? 0 : pages.getLast().span.last().millis();
   }
 
   /**
-   * The first mark that is later than the earlier branch's end or covers a write of this branch;
-   * null if none. A master restarted from an old copy of its data reports that copy's marks, as if
-   * it had been idle during the earlier branch.
+   * Returns the first timestamp that is not inherited from the previous {@link Branch}, or null. It
+   * must be later than {@code earlierEndMillis} or cover a new write. A master restored from old
+   * data repeats that data's timestamps, which would make it look idle since then.
    */
   @Nullable TimeMark firstAfter(long earlierEndMillis) throws IOException {
     long inherited = Math.max(branch.start(), branch.ownFrom());
@@ -109,7 +114,7 @@ public final class BranchTimes {
     return null;
   }
 
-  /** The last mark at or before an offset; null when there is none. */
+  /** The last timestamp at or before an offset, or null. */
   public @Nullable TimeMark lastUpTo(long offset) throws IOException {
     long to = Math.min(offset, branch.end());
     for (Page page : pagesWithin(0, to).reversed()) {
@@ -121,7 +126,7 @@ public final class BranchTimes {
     return null;
   }
 
-  /** The last mark up to a time and the first after it, if they exist. */
+  /** The timestamps on either side of a given time. Either may be null. */
   private record Neighbors(@Nullable TimeMark before, @Nullable TimeMark next) {}
 
   private Neighbors neighborsOf(long millis, long start) throws IOException {
@@ -143,10 +148,10 @@ public final class BranchTimes {
   }
 
   /**
-   * Where the stream was at a time, to the second.
+   * Returns the replication offset reached at a given time, accurate to one second.
    *
-   * @param isNewest whether no later branch exists
-   * @throws IOException when that is not known
+   * @param isNewest whether this is the backup's newest {@link Branch}
+   * @throws IOException if the offset at that time is unknown
    */
   TimeMark at(long millis, boolean isNewest) throws IOException {
     Neighbors neighbors = neighborsOf(millis, branch.start());
@@ -189,8 +194,8 @@ public final class BranchTimes {
   }
 
   /**
-   * As {@link #at}, but also before the oldest base. A time before the first mark gives {@code
-   * Long.MIN_VALUE}, and one after the last {@code Long.MAX_VALUE}.
+   * Like {@link #at}, but also accepts times before the oldest base snapshot. Returns {@code
+   * Long.MIN_VALUE} before the first timestamp, and {@code Long.MAX_VALUE} after the last.
    */
   long offsetAt(long millis) throws IOException {
     Neighbors neighbors = neighborsOf(millis, 0);
@@ -224,7 +229,10 @@ public final class BranchTimes {
     }
   }
 
-  /** The periods inside the branch to which a restore by time is not possible. */
+  /**
+   * Returns the periods whose writes have no timestamps, so that a restore by time cannot target
+   * them.
+   */
   public List<Gap> gaps() throws IOException {
     List<Gap> gaps = new ArrayList<>();
     TimeMark before = null;

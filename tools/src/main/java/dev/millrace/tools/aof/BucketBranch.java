@@ -20,7 +20,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A branch in a bucket. The tails of a segment count as one segment. Opening it sends no request.
+ * A {@link Branch} stored in an object store bucket. A segment that was uploaded incrementally, as
+ * several objects, appears as one segment. Creating an instance sends no request.
  *
  * <p>Owned by: one thread.
  */
@@ -30,7 +31,7 @@ public final class BucketBranch extends Branch {
   private final Downloads downloads;
   private final boolean isNewest;
 
-  /** The files of each segment, by its start. */
+  /** The stored files that make up each segment, keyed by the segment's start offset. */
   private final NavigableMap<Long, List<StoredFile>> files = new TreeMap<>();
 
   private final List<Segment> segments = new ArrayList<>();
@@ -48,7 +49,7 @@ public final class BucketBranch extends Branch {
     files.forEach((start, parts) -> segments.add(segmentOf(start, parts)));
   }
 
-  /** All branches, oldest first. */
+  /** Returns every {@link Branch} in the bucket, oldest first. */
   public static List<Branch> allOf(Contents contents, Downloads downloads) {
     List<StoredBranch> all = contents.whole().branches();
     List<Branch> branches = new ArrayList<>();
@@ -68,7 +69,7 @@ public final class BucketBranch extends Branch {
     return new Segment(start, parts.isEmpty() ? start : parts.getLast().end(), "");
   }
 
-  /** Its entry in the catalog, with its tails. */
+  /** The catalog entry for this history, including the incremental uploads of its open segment. */
   StoredBranch stored() {
     return stored;
   }
@@ -183,7 +184,9 @@ public final class BucketBranch extends Branch {
     return downloads.fetchBase(contents, localName(base.fileName()), find(base));
   }
 
-  /** Links to the download, so that a restore neither writes nor stores the base twice. */
+  /**
+   * Hard-links the downloaded base snapshot, so that a restore does not write or store it twice.
+   */
   @Override
   void copy(Base base, Path target) throws IOException {
     try {

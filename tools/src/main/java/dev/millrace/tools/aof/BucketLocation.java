@@ -26,9 +26,9 @@ public final class BucketLocation implements Location {
   private @Nullable Contents contents;
 
   /**
-   * Closes the bucket's store and the downloads when it is closed.
+   * Takes ownership of the bucket's store and the downloads, which {@link #close} closes.
    *
-   * @param branch the identity of the only branch to read; empty for all
+   * @param branch the {@link Branch#identity} of the only history to read; empty for all
    */
   public BucketLocation(Bucket bucket, Downloads downloads, String branch) {
     this.bucket = bucket;

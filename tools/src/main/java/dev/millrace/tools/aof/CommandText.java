@@ -13,7 +13,7 @@ final class CommandText {
 
   private final boolean full;
 
-  /** With {@code full}, nothing is shortened. */
+  /** Creates a formatter. If {@code full} is true, long arguments are not truncated. */
   CommandText(boolean full) {
     this.full = full;
   }

@@ -33,7 +33,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A branch in a directory.
+ * A {@link Branch} stored in a local directory.
  *
  * <p>Owned by: one thread.
  */
@@ -101,7 +101,8 @@ public final class DirectoryBranch extends Branch {
     }
     starts.forEach(this::readIndex);
     for (LogInspector.Finding finding : inspector.missingFiles()) {
-      // In a copy, the manifest can be older than a pruning, or newer than the files.
+      // In a copy of a running backup, the manifest may list pruned files or files not yet copied.
+      // Only files missing at the end count.
       if (missingEnd.isEmpty() && finding.offset() >= end() && !starts.contains(finding.offset())) {
         missingEnd = finding.file() + " is missing";
       }
@@ -121,8 +122,7 @@ public final class DirectoryBranch extends Branch {
     String name = new SegmentName(start).fileName();
     try {
       BackupIndex index = BackupIndex.read(log.store(), name);
-      // An incremental copy without deletion may still hold files of an earlier branch with this
-      // name.
+      // Skip files of an older history, which an incremental copy may have left in this directory.
       if (index.branch() < identity) {
         return;
       }
@@ -152,7 +152,8 @@ public final class DirectoryBranch extends Branch {
               ? ""
               : name + (fileEnd == start ? " is missing or empty" : " is shorter than its index");
       segments.add(new Segment(start, end, problem));
-      // In a copy of a running backup the open segment may lag behind its index, but it has begun.
+      // Tolerate an open segment that is shorter than its index but not empty. That is normal in a
+      // copy of a running backup.
       if (isShort && (index.sealed() || fileEnd == start)) {
         missingEnd = problem;
       } else {
@@ -164,7 +165,7 @@ public final class DirectoryBranch extends Branch {
     }
   }
 
-  /** The directory. */
+  /** The directory that holds the segments. */
   public Path path() {
     return log.path();
   }
@@ -232,7 +233,8 @@ public final class DirectoryBranch extends Branch {
           ? ""
           : base.fileName() + " does not have the size that its index gives";
     } catch (IOException e) {
-      // A running backup may have pruned it since the listing.
+      // A missing file is not an error: a running backup may have pruned the base since it was
+      // listed.
       return Files.exists(fileOf(base)) ? FileTrouble.of(e) : "";
     }
   }
@@ -353,7 +355,7 @@ public final class DirectoryBranch extends Branch {
     }
   }
 
-  /** Checks the tail that has no ledger checksum, as a server does at startup. */
+  /** Checks the end of a segment, which no ledger checksum covers, as a server does at startup. */
   private void verifyTail(SegmentFile file, Segment segment, long upTo) throws IOException {
     long from = checksums(segment).stream().mapToLong(Checksum::to).max().orElse(segment.start());
     if (from >= upTo) {

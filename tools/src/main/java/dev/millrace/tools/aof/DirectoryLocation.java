@@ -22,7 +22,7 @@ public record DirectoryLocation(Path path) implements Location {
   /** The name prefix of an incomplete file or directory. */
   public static final String UNFINISHED = "unfinished-";
 
-  /** The marker in the directory name of a branch that has ended. */
+  /** The text in a directory name that marks a {@link Branch} as no longer being written. */
   public static final String ENDED = "-up-to-";
 
   @Override
@@ -84,12 +84,15 @@ public record DirectoryLocation(Path path) implements Location {
             : List.copyOf(found));
   }
 
-  /** Whether it holds segments itself, instead of directories that do. */
+  /** Whether this directory holds segment files directly, as opposed to in subdirectories. */
   public boolean isBranch() throws IOException {
     return LogDirectory.holdsLog(path);
   }
 
-  /** The branches in its subdirectories, oldest first; none if they hold several unrelated AOFs. */
+  /**
+   * Returns the {@link Branch} in each subdirectory, oldest first; empty if there are several
+   * unrelated AOFs.
+   */
   public List<DirectoryBranch> below() throws IOException {
     record Dated(DirectoryBranch branch, long millis) {}
     List<Dated> ended = new ArrayList<>();
@@ -120,15 +123,18 @@ public record DirectoryLocation(Path path) implements Location {
       return List.of();
     }
     ended.sort(Comparator.comparingLong(Dated::millis));
-    // In a copy of a running backup, the current branch's directory may still hold an earlier
-    // branch.
+    // Ignore the current directory if it is older than an ended history, as can happen in a copy of
+    // a running backup.
     current.removeIf(stale ->
         stale.identity() != 0
             && ended.stream().anyMatch(one -> one.branch.identity() > stale.identity()));
     return Stream.concat(ended.stream().map(Dated::branch), current.stream()).toList();
   }
 
-  /** Only root can read {@code lost+found}. */
+  /**
+   * Whether to skip an entry: it is unfinished, or it is {@code lost+found}, which only root can
+   * read.
+   */
   private static boolean isIgnored(String name) {
     return name.startsWith(UNFINISHED) || name.equals("lost+found");
   }

@@ -97,7 +97,7 @@ final class DumpCommand implements Callable<Integer> {
     }
   }
 
-  /** Fetches only the segments between the offsets. */
+  /** Dumps a backup in a bucket, downloading only the segments between --from and --to. */
   private void dumpBranch(Branch branch, CommandText text) throws IOException {
     lastSegment = -1;
     for (Branch.Segment segment : branch.segments()) {

@@ -8,14 +8,17 @@ import java.util.Map;
 import org.apache.datasketches.frequencies.FrequentLongsSketch;
 
 /**
- * The keys with the largest sums of weights, in bounded memory (decision 0063). The sketch counts
- * hashes. A name is kept only once its key outweighs the sketch's error, so rare keys cost no
- * allocation.
+ * Finds the keys with the largest total weight in bounded memory, using a frequent-items sketch
+ * (decision 0063). The sketch counts key hashes. A key's name is stored only once its weight
+ * exceeds the sketch's error bound, so rare keys cause no allocation.
  *
  * <p>Owned by: one thread.
  */
 final class FrequentKeys {
-  /** The sketch fills three quarters of them, so pruning the names frees at least a quarter. */
+  /**
+   * The capacity of the sketch and of the name map. The sketch uses at most 75 % of it, so pruning
+   * a full name map frees at least 25 %.
+   */
   private static final int SLOTS = 1 << 14;
 
   private final FrequentLongsSketch sketch = new FrequentLongsSketch(SLOTS);
@@ -24,7 +27,7 @@ final class FrequentKeys {
 
   record Key(int database, KeptName name) {}
 
-  /** The true sum is at least {@code min} and at most {@code max}. */
+  /** A key whose true total weight is between {@code min} and {@code max}, inclusive. */
   record Row(Key key, long min, long max) {}
 
   void add(int database, long address, int length, long weight) {
@@ -49,7 +52,9 @@ final class FrequentKeys {
     return sketch.getStreamLength();
   }
 
-  /** The heaviest first. Keys that cannot be told from the error are left out. */
+  /**
+   * Returns the heaviest keys in descending order, omitting those within the sketch's error bound.
+   */
   List<Row> top(int count) {
     return names.entrySet().stream()
         .filter(named -> outweighsError(named.getKey()))
@@ -66,18 +71,19 @@ final class FrequentKeys {
         .toList();
   }
 
-  /** The most that a key can have that is not in {@code top(count)}. */
+  /** Returns an upper bound on the weight of any key that is not in {@code top(count)}. */
   long unlistedMax(int count) {
     List<Row> rows = top(count + 1);
     return rows.size() > count ? rows.getLast().max() : 2 * sketch.getMaximumError();
   }
 
   /**
-   * Whether a key has twice the mean and more than chance would add, or 20 % of the total and twice
-   * the mean of the other keys.
+   * Whether the heaviest key is a hot key. It is hot if it exceeds twice the mean weight by six
+   * standard deviations. It is also hot if it has over 20 % of the total weight and over twice the
+   * other keys' mean.
    */
   boolean standsOut() {
-    // Once the sketch has overflowed there are more keys than this, and the true mean is lower.
+    // After the sketch overflows, this undercounts the keys and so overestimates the mean.
     int keys =
         sketch.getMaximumError() == 0 ? sketch.getNumActiveItems() : sketch.getMaximumMapCapacity();
     double mean = (double) total() / keys;

@@ -87,7 +87,8 @@ public final class HistoryCommand implements Callable<Integer> {
           }
           out.println("# the oldest offset to restore to is " + branch.start());
           branch.problems().forEach(problem -> out.println("# incomplete: " + problem));
-          // Skip the commands that were already listed with the earlier branch.
+          // Start at the divergence point, because earlier commands were listed with the previous
+          // history.
           list(branch, branch.equals(timeline.branches().getFirst()) ? 0 : branch.ownFrom(), keys);
         }
       }
@@ -121,7 +122,10 @@ public final class HistoryCommand implements Callable<Integer> {
     return KEYSPACE_WIDE.contains(first);
   }
 
-  /** What to print after the commands that follow a PING with this argument. */
+  /**
+   * Returns the note for commands that this PING argument labels as a slot migration; otherwise
+   * empty.
+   */
   private static String remark(String argument) {
     for (MigrationLabel label : MigrationLabel.values()) {
       if (argument.startsWith(label.argument(false))) {
@@ -193,8 +197,8 @@ public final class HistoryCommand implements Callable<Integer> {
   }
 
   /**
-   * The time of the command that ends at {@code end}; calls must be in offset order. An upper bound
-   * is prefixed with "by".
+   * Formats the write time of the command that ends at {@code end}. If only an upper bound is
+   * known, prefixes it with "by". Calls must be in offset order.
    */
   private String writtenAt(Iterator<TimeMark> times, long end) {
     while ((after == null || after.offset() < end) && times.hasNext()) {

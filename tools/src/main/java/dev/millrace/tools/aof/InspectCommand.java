@@ -139,7 +139,7 @@ final class InspectCommand implements Callable<Integer> {
     }
     ReplicationHistory history = null;
     long durable = 0;
-    // The shutdown was clean if only resync records follow its record.
+    // The shutdown was clean if a StoppedCleanly record is followed only by resync records.
     LedgerRecord.@Nullable StoppedCleanly stopped = null;
     for (LedgerRecord record : notes.records()) {
       if (!(record instanceof LedgerRecord.Resync)

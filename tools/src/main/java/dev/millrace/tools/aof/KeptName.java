@@ -3,7 +3,7 @@ package dev.millrace.tools.aof;
 import dev.millrace.engine.memory.Memory;
 import java.nio.charset.StandardCharsets;
 
-/** The name of a key in a ranking, of which a bounded part is kept (L7). */
+/** A key name for a ranking, truncated to limit memory use (law L7), with its original length. */
 record KeptName(String head, int length) {
   private static final int BYTES_MAX = 1024;
 

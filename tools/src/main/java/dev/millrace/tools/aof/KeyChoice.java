@@ -61,7 +61,10 @@ final class KeyChoice {
     return !selection().isEverything() || database != null || newName != null || !prefix.isEmpty();
   }
 
-  /** Whether the operator has asked for keys, even for all, and not for the whole dataset. */
+  /**
+   * Whether the operator selected keys explicitly, even with {@code --keys '*'}, instead of the
+   * whole dataset.
+   */
   boolean wantsOnlyKeys() {
     return pattern != null || isGiven();
   }
@@ -81,12 +84,13 @@ final class KeyChoice {
     if (pattern == null) {
       return exact.isEmpty() ? KeySelection.everything() : new KeySelection(null, exact);
     }
-    // A name such as cart[7] does not match itself as a pattern.
+    // Also try the pattern as an exact name, because a name such as cart[7] does not match itself
+    // as a glob.
     exact.addAll(KeyText.meanings(pattern));
     return new KeySelection(KeyText.parsePattern(pattern), exact);
   }
 
-  /** The possible byte sequences of each explicitly named key. */
+  /** Returns each explicitly named key's possible spellings: with escapes decoded, and literal. */
   private List<List<byte[]>> exactNames() {
     List<List<byte[]>> exact = new ArrayList<>();
     names.forEach(name -> exact.add(KeyText.meanings(name)));

@@ -41,7 +41,7 @@ final class KeySender implements AutoCloseable {
     connection(first);
   }
 
-  /** Adds a key, which must stay loaded until {@link #flush}. */
+  /** Queues a key for sending. Its source dataset must stay loaded until {@link #flush}. */
   void send(PastKeys.PastKey key, byte[] name, long expireAtMillis) throws IOException {
     if (key.database() != database) {
       flush();

@@ -18,14 +18,14 @@ import java.util.PriorityQueue;
 import java.util.stream.Stream;
 
 /**
- * The biggest keys of a dataset, and its sums by type and prefix. All figures are exact.
+ * Collects a dataset's biggest keys, and totals by type and key prefix. All figures are exact.
  *
  * <p>Owned by: one thread.
  */
 final class KeySizes implements RdbSizes.Target {
   private static final List<RdbSizes.Type> TYPES = List.of(RdbSizes.Type.values());
 
-  /** Keys, bytes, and keys without an expiry. */
+  /** The number of counters per type: keys, bytes, and keys without a TTL. */
   private static final int FIGURES = 3;
 
   private final int count;

@@ -15,7 +15,9 @@ final class KeyText {
 
   private KeyText() {}
 
-  /** Printable ASCII as it is, and other bytes as {@code \xHH}. {@link #parse} reverses it. */
+  /**
+   * Formats a key name, writing unprintable bytes as {@code \xHH}. {@link #parse} is the inverse.
+   */
   static String of(byte[] name) {
     String raw = new String(name, StandardCharsets.ISO_8859_1);
     boolean plain = raw.matches("[ -~]*") && !isEscaped(raw);
@@ -40,22 +42,22 @@ final class KeyText {
   }
 
   /**
-   * The possible interpretations of a typed name: unescaped, if it has escapes, and literal. A real
-   * name can contain text that looks like an escape.
+   * Returns the key names that the user's input could mean: with escapes decoded, and literal. Both
+   * are needed, because a real name can contain text that looks like an escape.
    */
   static List<byte[]> meanings(String text) {
     return ESCAPE.matcher(text).find() ? List.of(unescape(text), utf8(text)) : List.of(utf8(text));
   }
 
   /**
-   * Parses a target name. It is literal, like {@code App\tmp}, unless it has quotes or a {@code
-   * \xHH}.
+   * Parses a restored key's new name. Escapes are decoded only if the text is quoted or has a
+   * {@code \xHH}, so {@code App\tmp} stays literal.
    */
   static byte[] parse(String text) {
     return isEscaped(text) ? unescape(text) : utf8(text);
   }
 
-  /** The escapes are those of redis-cli, with or without its quotes. */
+  /** Decodes redis-cli's escapes, and removes any surrounding quotes. */
   private static byte[] unescape(String text) {
     String inner = isQuoted(text) ? text.substring(1, text.length() - 1) : text;
     ByteArrayOutputStream name = new ByteArrayOutputStream();
@@ -74,7 +76,10 @@ final class KeyText {
     return name.toByteArray();
   }
 
-  /** A glob pattern in which each {@code \xHH} matches that byte, and other escapes stay glob's. */
+  /**
+   * Parses a glob pattern, in which {@code \xHH} matches that byte. Other escapes keep their glob
+   * meaning.
+   */
   static byte[] parsePattern(String text) {
     ByteArrayOutputStream pattern = new ByteArrayOutputStream();
     Matcher escape = ESCAPE.matcher(text);

@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code millrace aof keys}: what takes the space in a snapshot. */
+/** {@code millrace aof keys}: reports which keys use the most space in a snapshot. */
 @Command(
     name = "keys",
     description = {
@@ -62,7 +62,10 @@ final class KeysCommand implements Callable<Integer> {
   private long keys;
   private long bytes;
 
-  /** A snapshot that was read, and the size of the writes after it, which were not. */
+  /**
+   * A snapshot that was analyzed. {@code laterBytes} is the size of the later writes that the
+   * report omits.
+   */
   private record Source(String address, long millis, long laterBytes) {}
 
   KeysCommand(PrintWriter out) {
@@ -73,7 +76,7 @@ final class KeysCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     KeySizes sizes = new KeySizes(report.count());
     if (list) {
-      // The totals come last, so a list that an error has cut short cannot pass for a whole one.
+      // Print the totals last, so that a list truncated by an error does not look complete.
       out.println(report.isJson() ? "{\"list\":[" : KeySizes.Key.HEADING);
     }
     readAll(list ? this::printKey : sizes);
@@ -124,7 +127,10 @@ final class KeysCommand implements Callable<Integer> {
     sources.add(new Source(address, base.millis(), branch.end() - base.offset()));
   }
 
-  /** Returns how many bytes follow the RDB, as they do in an AOF with an RDB preamble. */
+  /**
+   * Reads an RDB file. Returns the number of trailing bytes, as found in an AOF with an RDB
+   * preamble.
+   */
   private long read(Path path, String address, RdbSizes.Target target) throws IOException {
     KeySelection selection =
         new KeySelection(KeyText.parsePattern(pattern), KeyText.meanings(pattern));

@@ -8,28 +8,33 @@ import org.jspecify.annotations.Nullable;
 
 /** Where a backup or an AOF is read from: a directory, or a prefix in a bucket. */
 public interface Location extends Closeable {
-  /** The last element of its path. */
+  /** The last element of this location's path. */
   String name();
 
-  /** Its path or URL, for messages. */
+  /** This location's path or URL, for messages. */
   String address();
 
-  /** Reads a small file or object at its root; null if it does not exist. */
+  /** Reads a small file or object directly under this location; null if it does not exist. */
   @Nullable String text(String name) throws IOException;
 
-  /** The location of a cluster's shard. It is closed with this one. */
+  /**
+   * Returns the location of one shard of a cluster backup. Closing this location also closes the
+   * result.
+   */
   Location resolve(String shard);
 
-  /** Whether anything is stored there. */
+  /** Whether anything is stored at this location. */
   boolean exists() throws IOException;
 
-  /** Whether a dataset of one server or shard is stored there. */
+  /** Whether this location holds the dataset of a single server or shard. */
   boolean holdsDataset() throws IOException;
 
-  /** The shards; none unless it is the backup of a cluster. */
+  /** The shards of a cluster backup; empty for any other location. */
   List<ShardList.Shard> shards() throws IOException;
 
-  /** Whether it holds a dataset, or has begun to hold a cluster's. */
+  /**
+   * Whether this location holds a single dataset, or at least the shard list of a cluster backup.
+   */
   default boolean holdsBackup() throws IOException {
     return !shards().isEmpty() || holdsDataset();
   }

@@ -29,7 +29,7 @@ public final class LocationOptions {
           "Where data on its way to or from a bucket is kept (default: ${DEFAULT-VALUE}).")
   private Path workDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
-  /** The options of the store. */
+  /** The options for connecting to the object store. */
   public StoreOptions store() {
     return store;
   }
@@ -39,12 +39,12 @@ public final class LocationOptions {
     return workDirectory;
   }
 
-  /** Opens a path or URL for a single pass. */
+  /** Opens a path or URL that will be read only once, so older downloads need not be kept. */
   public Location open(String text) throws IOException {
     return open(text, new Downloads(Downloads.Mode.LATEST, workDirectory, _ -> {}));
   }
 
-  /** Opens a path or URL. Only a bucket uses the downloads. */
+  /** Opens a path or URL. {@code downloads} is used only for a bucket URL. */
   Location open(String text, Downloads downloads) throws IOException {
     Matcher branch = BRANCH.matcher(text);
     Optional<BucketAddress> address =

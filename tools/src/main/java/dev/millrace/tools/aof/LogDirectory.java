@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An AOF directory, located from a user-supplied path to it or to the enclosing data directory.
+ * An AOF directory. The user may give its own path or that of the enclosing data directory.
  *
  * @param path the directory that holds the segments
  * @param store the segment store on that directory
@@ -51,7 +51,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     }
     found.sort(null);
     if (found.size() > 1) {
-      // In a backup, pick the current branch.
+      // A backup has one directory per history; keep only the current one.
       found.removeIf(one -> String.valueOf(one.getFileName()).contains(DirectoryLocation.ENDED));
     }
     if (found.isEmpty()) {
@@ -142,9 +142,9 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
   }
 
   /**
-   * The ledger's records.
+   * The result of reading the ledger.
    *
-   * @param complaint why there are none; empty when there are some
+   * @param complaint why no records could be read; empty on success
    */
   record Notes(List<LedgerRecord> records, String complaint) {}
 }

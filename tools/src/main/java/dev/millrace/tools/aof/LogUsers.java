@@ -44,7 +44,7 @@ final class LogUsers {
     try {
       return Files.readSymbolicLink(link).startsWith(directory);
     } catch (IOException e) {
-      // Closed meanwhile.
+      // The file descriptor was closed after it was listed.
       return false;
     }
   }

@@ -6,22 +6,23 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A shard that has left its cluster and is not known to have handed its keys over, so that a
- * restore of the other shards may lack them.
+ * A shard that left its cluster, possibly without migrating its keys. A restore of the remaining
+ * shards may lack those keys.
  *
- * @param backup the whole cluster's
+ * @param backup the location of the whole cluster's backup
  */
 public record LostShard(Location backup, ShardList.Shard shard) {
   /**
-   * The file of a shard that says since when, in Unix milliseconds, the cluster no longer needs its
-   * keys.
+   * The name of a per-shard file. It holds the time, in Unix milliseconds, from which the cluster
+   * no longer needs that shard's keys.
    */
   public static final String SETTLED = "settled";
 
   /**
-   * Those at a time.
+   * Returns the shards that had been lost by the given time.
    *
-   * @param reachedMillis how far the other shards are restored, which is less for a backup's end
+   * @param reachedMillis the time that the other shards' restore actually reaches; earlier than
+   *     {@code millis} when restoring to the end of the backup
    */
   public static List<LostShard> allAt(Location backup, long millis, long reachedMillis)
       throws IOException {
@@ -36,18 +37,19 @@ public record LostShard(Location backup, ShardList.Shard shard) {
     return lost;
   }
 
-  /** Whether the cluster no longer needed the keys of a shard at a time. */
+  /** Whether a departed shard's keys were recorded as no longer needed by the given time. */
   public static boolean isSettled(Location backup, ShardList.Shard shard, long millis)
       throws IOException {
     String text = backup.resolve(shard.name()).text(SETTLED);
     long since = text != null && text.matches("\\d{1,15}\n") ? Long.parseLong(text.strip()) : 0;
-    // A shard can get slots again, and be lost later.
+    // Ignore a record from before the shard last left, because a shard can rejoin and be lost
+    // later.
     return shard.goneSince() <= since && since <= Math.max(millis, shard.goneSince());
   }
 
   /**
-   * Whether its backup ends with any of the chosen keys that is alive at that time, or has not
-   * begun.
+   * Whether the lost shard may have had a selected key that was unexpired at the given time. Checks
+   * the end of the shard's backup, and returns true if the shard has no backup.
    */
   boolean mayHold(KeyChoice choice, long millis) throws IOException {
     Location own = backup.resolve(shard.name());
@@ -68,13 +70,13 @@ public record LostShard(Location backup, ShardList.Shard shard) {
     return found.get();
   }
 
-  /** What happened. */
+  /** Describes the loss of the shard, for a message to the operator. */
   public String describe() {
     return "%s left the cluster at %s, and is not known to have handed over its keys"
         .formatted(shard.name(), Moment.of(shard.goneSince()));
   }
 
-  /** What the operator can do. */
+  /** Returns instructions for recovering the shard's keys or marking the shard as drained. */
   public String remedy() {
     return "Restore them from %s and run `millrace backup settle %s %s`; or, if it was drained, run only that command, with --drained"
         .formatted(backup.resolve(shard.name()).address(), backup.address(), shard.name());

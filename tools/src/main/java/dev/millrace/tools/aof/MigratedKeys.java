@@ -14,8 +14,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Resolves the keys that MIGRATE was moving at the restore point. Such a key is briefly on both
- * shards, or on neither if their clocks differ. Names are strings with one char per byte.
+ * Decides which copy to restore of each key that MIGRATE was moving at the restore point. Such a
+ * key can appear on both shards, or on neither if the shards' clocks differ. Key names use one char
+ * per byte.
  *
  * <p>Owned by: one thread.
  */
@@ -42,7 +43,8 @@ final class MigratedKeys {
   }
 
   /**
-   * Marks the selected keys that recently left a shard as missing until they are {@link #found}.
+   * Registers the selected keys that recently left a shard. Each counts as missing until it is
+   * {@link #found}.
    */
   void expect(ShardMoves source, Predicate<byte[]> selected) {
     source.departures().keySet().stream()
@@ -53,7 +55,7 @@ final class MigratedKeys {
   /**
    * Records that a shard has a key.
    *
-   * @param isInSharedSlot whether it and another shard own keys of that slot
+   * @param isInSharedSlot whether the key's slot is split between this shard and another shard
    */
   void found(ShardMoves shard, PastKey key, boolean isInSharedSlot) {
     String name = name(key.name());
@@ -64,9 +66,9 @@ final class MigratedKeys {
   }
 
   /**
-   * Chooses one version of each key, once all were {@link #found}.
+   * Chooses one version of each key. Call this after reporting all keys to {@link #found}.
    *
-   * @throws IOException when a key is lost, or its right version is not known
+   * @throws IOException if a key is lost, or its correct version cannot be determined
    */
   void decide() throws IOException {
     versions.values().removeIf(all -> all.size() == 1);
@@ -95,7 +97,10 @@ final class MigratedKeys {
         .getOrDefault(name, new LastWrite(shard.baseMillis(), false));
   }
 
-  /** A key that MIGRATE deleted and that no shard has must have been deleted on its target. */
+  /**
+   * Checks a migrated key that no shard has. Throws unless another shard may have received and then
+   * deleted it.
+   */
   private void requireArrival(String name) throws IOException {
     for (ShardMoves source : shards) {
       Long left = source.departures().get(name);
@@ -118,7 +123,7 @@ final class MigratedKeys {
   }
 
   /**
-   * Keeps the source's version over a migrated copy, because the source serves a key until it
+   * Keeps the source shard's version of a key, because the source serves the key until MIGRATE
    * deletes it.
    */
   private void keepOriginal(String name, List<Version> all) throws IOException {
@@ -141,7 +146,9 @@ final class MigratedKeys {
     }
   }
 
-  /** When MIGRATE made a version; 0 if a client wrote it last. */
+  /**
+   * Returns when MIGRATE delivered this version of the key; 0 if the last write came from a client.
+   */
   private long arrivalMillis(Version version, String name) {
     LastWrite write = lastWrite(version.shard, name);
     return write.byMigrate() ? write.millis() : 0;

@@ -17,7 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Times and durations as people type them, and times as the tools print them. */
+/** Parses user-entered times and durations, and formats times for the tools' output. */
 public final class Moment {
   private static final DateTimeFormatter PRINTED =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
@@ -36,7 +36,9 @@ public final class Moment {
 
   private Moment() {}
 
-  /** The local time, or {@code -} for 0, which stands for unknown. */
+  /**
+   * Formats Unix milliseconds as local time. The value 0 means unknown and is shown as {@code -}.
+   */
   public static String of(long millis) {
     return millis == 0
         ? "-"
@@ -48,9 +50,10 @@ public final class Moment {
   }
 
   /**
-   * Parses a time to its last millisecond: without a fraction it covers the whole second.
+   * Parses a time to Unix milliseconds. A time without a fraction means the last millisecond of
+   * that second.
    *
-   * @throws DateTimeException if it is invalid or ambiguous
+   * @throws DateTimeException if the time is invalid or ambiguous
    */
   static long lastMillisOf(String typed, ZonedDateTime now) {
     String text = typed.strip();

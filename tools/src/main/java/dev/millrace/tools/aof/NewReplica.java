@@ -16,14 +16,18 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Chooses the point of a backup from which a master continues a new replica by partial resync. It
- * does not try PSYNC, because a refusal would cost the master a snapshot.
+ * Chooses the backup offset at which to seed a new replica, so that the master will grant a partial
+ * resync. It does not test this with PSYNC, because a refusal would make the master start a
+ * snapshot.
  */
 record NewReplica(Login login, Address master) {
   private static final int REPLY_SECONDS_MAX = 10;
   private static final String GAP_SETTING = "repl-log-max-gap-percent";
 
-  /** The newest offset that the branch shares with the master; throws if that is too old. */
+  /**
+   * Returns the newest offset that the backup shares with the master. Throws if it is too old for a
+   * partial resync.
+   */
   ServerHistory.Shared startIn(Branch branch) throws IOException {
     if (branch.ids().isEmpty()) {
       throw new IOException(branch.address() + " does not record its replication ID");
@@ -68,7 +72,8 @@ record NewReplica(Login login, Address master) {
     }
     long gapBytes = info.number("master_repl_offset") - offset;
     long percent = gapPercentOf(server);
-    // The master uses the size of its own base; estimate that from the backup's base.
+    // The master compares the gap with the size of its base snapshot. Use the backup's base as an
+    // estimate.
     long baseBytes = branch.bases().isEmpty() ? 0 : branch.bases().getLast().bytes();
     if (percent > 0 && baseBytes > 0 && gapBytes > baseBytes / 100.0 * percent) {
       throw refusal("the backup is " + gapBytes + " bytes behind, more than its " + GAP_SETTING);
@@ -89,8 +94,8 @@ record NewReplica(Login login, Address master) {
   }
 
   /**
-   * Gives a restored AOF the ledger of a replica that stopped cleanly at its end. A server that
-   * starts from it as a master still takes a replication ID of its own (L5).
+   * Writes a ledger that makes the restored AOF look like a cleanly stopped replica's. If the
+   * server starts as a master instead, it still takes a new replication ID (law L5).
    */
   static void writeLedger(SegmentStore store, ReplicationId id, long end) throws IOException {
     long now = System.currentTimeMillis();

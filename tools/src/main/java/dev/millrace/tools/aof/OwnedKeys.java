@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The keys of one or several shards, each from the shard that served it at the time. {@link
- * SlotOwners} decides for whole slots, and {@link MigratedKeys} for single keys.
+ * Loads keys from one or more shard backups, taking each key from the shard that served it at the
+ * restore point. {@link SlotOwners} decides for whole slots, and {@link MigratedKeys} for single
+ * keys.
  *
  * <p>Owned by: one thread.
  */
@@ -33,7 +34,9 @@ final class OwnedKeys implements AutoCloseable {
     decide(selection);
   }
 
-  /** Loads only the slots that migrations have touched: enough for {@link #forEachLeftOut}. */
+  /**
+   * Loads only the slots affected by migrations, which is all that {@link #forEachLeftOut} needs.
+   */
   void loadMoved(List<RestorePoint> points) throws IOException {
     readMoves(points);
     BitSet moved = new BitSet();
@@ -91,7 +94,9 @@ final class OwnedKeys implements AutoCloseable {
     }
   }
 
-  /** Returns how many shards own keys of the slot. */
+  /**
+   * Removes the slot from the shards that do not own its keys, and returns the number of owners.
+   */
   private int keepOwners(int slot) throws IOException {
     List<ShardMoves> holders =
         shards.stream().filter(shard -> shard.slots.get(slot)).map(Shard::moves).toList();
@@ -120,7 +125,9 @@ final class OwnedKeys implements AutoCloseable {
     forEach(shards.get(index), true, reader);
   }
 
-  /** Visits the shard's remaining keys: migration copies and their marker keys. */
+  /**
+   * Visits the keys that the shard held but did not own: migration copies and their marker keys.
+   */
   void forEachLeftOut(int index, PastKeys.Reader reader) throws IOException {
     if (!shards.isEmpty()) {
       forEach(shards.get(index), false, reader);

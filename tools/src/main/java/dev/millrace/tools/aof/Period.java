@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options of {@code aof top} that choose a part of the stream. */
+/** The options of {@code aof top} that select a time or offset range of the replication stream. */
 final class Period {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec = CommandSpec.create();
@@ -52,7 +52,8 @@ final class Period {
   private record Bound(Kind kind, long value) {}
 
   /**
-   * The ranges to read. {@code notes} gets a warning wherever they cover less than was requested.
+   * Returns the offset ranges to read. Warns through {@code notes} if they cover less than was
+   * requested.
    */
   List<StreamRange> rangesIn(List<Timeline> timelines, Consumer<String> notes) throws IOException {
     Bound first = bound("--from", from, fromOffset, timelines.getFirst());
@@ -88,7 +89,7 @@ final class Period {
       Timeline timeline, Branch branch, Bound first, Bound last, Consumer<String> notes)
       throws IOException {
     long start = branch.segments().isEmpty() ? 0 : branch.segments().getFirst().start();
-    // Skip the part that was already counted with the earlier branch.
+    // Start at the divergence point, because earlier bytes were counted with the previous history.
     long own =
         branch.equals(timeline.branches().getFirst()) ? start : Math.max(start, branch.ownFrom());
     long from = offsetOf(first, branch, Long.MIN_VALUE);
@@ -120,7 +121,10 @@ final class Period {
     return range;
   }
 
-  /** A segment that a server's manifest still lists was lost, not deleted by retention. */
+  /**
+   * Throws if a needed segment is missing but still in the manifest, which rules out deletion by
+   * retention.
+   */
   private static void requireListedSegments(Branch branch, long from, long to) throws IOException {
     if (from < to && branch.kind() == Branch.Kind.AOF && branch instanceof DirectoryBranch aof) {
       for (LogInspector.Finding missing : aof.inspector().missingFiles()) {
@@ -149,7 +153,7 @@ final class Period {
     if (offset != null) {
       throw refusal("specify either %1$s or %1$s-offset".formatted(option));
     }
-    // Unlike a restore, this can read the segments before the oldest base.
+    // Unlike a restore, `aof top` can use segments from before the oldest base snapshot.
     LongPredicate isReadable =
         at ->
             timeline.branches().stream()

@@ -46,7 +46,7 @@ final class ReportOptions {
     spec.commandLine().getErr().println(line);
   }
 
-  /** A JSON object that keeps its order. */
+  /** Builds a JSON object from alternating names and values, preserving their order. */
   static Map<String, @Nullable Object> object(@Nullable Object... namesAndValues) {
     Map<String, @Nullable Object> object = new LinkedHashMap<>();
     for (int i = 0; i < namesAndValues.length; i += 2) {
@@ -55,7 +55,7 @@ final class ReportOptions {
     return object;
   }
 
-  /** A printable name for a table, where an empty one is quoted as for a shell. */
+  /** Returns a key name for a table, showing an empty name as {@code ""}. */
   static String visible(String name) {
     return name.isEmpty() ? "\"\"" : name;
   }
@@ -68,7 +68,9 @@ final class ReportOptions {
     return String.format(Locale.ROOT, "%.1f %%", 100.0 * part / Math.max(1, whole));
   }
 
-  /** A name with one char per byte, as {@code history} accepts it. */
+  /**
+   * Escapes a raw key name (one char per byte) in the form that {@code millrace history} accepts.
+   */
   static String printable(String name) {
     return KeyText.of(name.getBytes(StandardCharsets.ISO_8859_1));
   }

@@ -184,7 +184,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** Ignores the leftovers of an interrupted restore. */
+  /** Requires the target directory to be empty, apart from leftovers of an interrupted restore. */
   private static void requireEmpty(Path root) throws IOException {
     try (Stream<Path> there = Files.isDirectory(root) ? Files.list(root) : Stream.empty()) {
       if (there.anyMatch(
@@ -264,7 +264,10 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** Loads all shards before it sends a key, so that a refusal changes nothing. */
+  /**
+   * Restores keys into a running server. Loads and checks all shards first, so a failed check
+   * changes nothing.
+   */
   private void restoreKeys(List<RestorePoint> points) throws IOException {
     try (OwnedKeys keys = new OwnedKeys();
         KeySender sender =

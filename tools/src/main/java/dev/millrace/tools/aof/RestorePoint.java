@@ -14,11 +14,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An offset of a branch, with the base and the segments that lead to it, all verified.
+ * An offset to restore to, with the verified base snapshot and segments needed to reach it.
  *
- * @param base null where the stream begins with an empty dataset
- * @param segments from the base on; the last one ends at {@code offset}
- * @param time the latest known time at or before the offset; null when there is none
+ * @param base null if the replication stream starts from an empty dataset
+ * @param segments the segments after the base; the last one ends at {@code offset}
+ * @param time the latest known time at or before the offset, or null
  */
 public record RestorePoint(
     Branch branch,
@@ -29,9 +29,10 @@ public record RestorePoint(
     implements PastStream {
 
   /**
-   * The point at the last complete command or transaction up to {@code wanted}.
+   * Creates a restore point after the last complete command or transaction up to offset {@code
+   * wanted}.
    *
-   * @throws IOException when a byte that it needs is missing or corrupt
+   * @throws IOException if any required data is missing or corrupt
    */
   public static RestorePoint verified(Branch branch, long wanted, @Nullable TimeMark time)
       throws IOException {
@@ -69,7 +70,7 @@ public record RestorePoint(
         branch, base, segments, end[0], time == null ? branch.times().lastUpTo(end[0]) : time);
   }
 
-  /** The newest base up to the offset; an older one if that is corrupt. */
+  /** Returns the newest base snapshot at or before the offset that passes verification. */
   private static Branch.@Nullable Base intactBase(Branch branch, long offset) throws IOException {
     String problem = "";
     for (Branch.Base base : branch.bases().reversed()) {

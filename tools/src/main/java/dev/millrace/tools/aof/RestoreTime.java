@@ -37,12 +37,14 @@ final class RestoreTime {
     return moment != null || offset != null;
   }
 
-  /** The restore time for a cluster backup; {@code Long.MAX_VALUE} for its end. */
+  /**
+   * The time to which a cluster is restored; {@code Long.MAX_VALUE} means the end of the backup.
+   */
   long clusterMillis(CommandLine line) {
     return moment == null ? Long.MAX_VALUE : millisOf("--to", moment, line);
   }
 
-  /** The point to restore; for the backup of a cluster, one for each shard. */
+  /** Returns the restore points: one per shard for a cluster backup, otherwise a single point. */
   List<RestorePoint> pointsIn(Location location, CommandLine line, Consumer<String> notes)
       throws IOException {
     if (moment != null && offset != null) {
@@ -83,7 +85,9 @@ final class RestoreTime {
     return point;
   }
 
-  /** The backup of a new shard begins only after the shard has got its first slots. */
+  /**
+   * Rejects a time before a new shard's backup began, because the shard may already have had slots.
+   */
   private static void requireBegun(ShardList.Shard shard, Timeline timeline, long millis)
       throws IOException {
     TimeMark first = timeline.branches().getFirst().times().first();
@@ -105,9 +109,10 @@ final class RestoreTime {
   }
 
   /**
-   * Whether an option's value is an offset rather than a time. Refuses one that could be either.
+   * Whether an option's value is a replication offset rather than a time. Throws if it could be
+   * either.
    *
-   * @param isUsable whether the command could use an offset
+   * @param isUsable tests whether an offset is in the range that the command can read
    */
   static boolean isOffset(
       String option, String text, Timeline timeline, LongPredicate isUsable, CommandLine line)

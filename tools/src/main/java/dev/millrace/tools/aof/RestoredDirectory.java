@@ -27,8 +27,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a {@link RestorePoint} as a data directory. Unless it is for a {@link NewReplica} it has
- * no ledger, so a server that starts from it continues under a replication ID of its own (L5).
+ * Writes a {@link RestorePoint} as a data directory. The directory has no ledger, so a server
+ * started from it takes a new replication ID (law L5). Only a {@link NewReplica} gets a ledger.
  */
 final class RestoredDirectory {
   /** Keys that the restored dataset must not have. */
@@ -39,7 +39,10 @@ final class RestoredDirectory {
 
   private RestoredDirectory() {}
 
-  /** A server would skip an unsupported command with a warning, and serve another dataset. */
+  /**
+   * Throws if the backup has an unsupported command. A server would skip it with only a warning,
+   * and serve wrong data.
+   */
   static void requireSupported(RestorePoint point) throws IOException {
     try (StreamCheck check = new StreamCheck()) {
       for (int part = 0; part < point.parts(); part++) {
@@ -51,9 +54,10 @@ final class RestoredDirectory {
   /**
    * Writes the data directory.
    *
-   * @param keepExpired whether to remove the TTL of the keys that have expired since the point
-   * @param master the history that a replica will continue; if set, no key may be left out
-   * @return the directives that a server needs for non-default names
+   * @param keepExpired whether to remove the TTL of keys that have expired since the restore point
+   * @param master the master's replication ID when seeding a replica, in which case no key may be
+   *     left out; otherwise null
+   * @return the server options needed if the AOF has a non-default directory or file name
    */
   static String write(
       RestorePoint point,

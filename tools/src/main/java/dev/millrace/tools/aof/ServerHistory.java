@@ -16,10 +16,10 @@ import java.util.Map;
  */
 public record ServerHistory(Map<String, Long> validUpTo) {
   /**
-   * The history that a branch shares with the server.
+   * The replication history that a backup shares with the server.
    *
    * @param id the replication ID to send in PSYNC
-   * @param offset where it ends; -1 if they have nothing in common
+   * @param offset where the shared history ends; -1 if there is none
    */
   public record Shared(ReplicationId id, long offset) {}
 
@@ -28,7 +28,7 @@ public record ServerHistory(Map<String, Long> validUpTo) {
     Map<String, Long> validUpTo = new HashMap<>();
     validUpTo.put(info.text("master_replid"), info.number("master_repl_offset"));
     if (!info.text("second_repl_offset").isEmpty()) {
-      // Redis counts from 1, and names the first byte that is not shared.
+      // Subtract 1, because second_repl_offset is the 1-based position of the first unshared byte.
       validUpTo.putIfAbsent(info.text("master_replid2"), info.number("second_repl_offset") - 1);
     }
     try {
@@ -37,12 +37,15 @@ public record ServerHistory(Map<String, Long> validUpTo) {
         validUpTo.put(all.get(i).toString(), (Long) all.get(i + 1));
       }
     } catch (ErrorReply _) {
-      // A stock server knows only the two IDs of INFO.
+      // Redis and Valkey lack this command, and know only the two replication IDs in INFO.
     }
     return new ServerHistory(validUpTo);
   }
 
-  /** Finds the history shared with a branch, which must have a replication ID. */
+  /**
+   * Finds the history that the server shares with a {@link Branch}. The branch must have a
+   * replication ID.
+   */
   public Shared sharedWith(Branch branch) {
     Shared shared = new Shared(branch.ids().lastEntry().getValue(), -1);
     long end = branch.end();

@@ -9,9 +9,9 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the time marks of a server's AOF, from its times file and its ledger. */
+/** Reads the write timestamps of a server's AOF from its {@code times} file and its ledger. */
 record ServerTimes(DirectoryBranch branch) {
-  /** A ledger's checkpoints are thinned to this fraction of their age. */
+  /** Old ledger checkpoints are thinned out, to a spacing of 1/256 of their age. */
   private static final long LEDGER_PARTS = 256;
 
   List<TimeMark> marks() throws IOException {
@@ -21,7 +21,8 @@ record ServerTimes(DirectoryBranch branch) {
     marks.addAll(exact);
     marks.removeIf(mark -> mark.offset() > branch.end());
     if (!exact.isEmpty() && !marks.isEmpty() && marks.getLast().offset() < branch.end()) {
-      // The last burst of writes is under way, or a crash ended it.
+      // The last writes have no timestamp, because they are ongoing or the server crashed. Use the
+      // file's mtime.
       long modified =
           Files.getLastModifiedTime(branch.path().resolve(branch.segments().getLast().fileName()))
               .toMillis();
@@ -35,8 +36,8 @@ record ServerTimes(DirectoryBranch branch) {
   }
 
   /**
-   * Derives marks for data from an earlier release, whose masters wrote a checkpoint within a
-   * second of a write.
+   * Derives timestamps from ledger checkpoints, for data written by an earlier release. Masters of
+   * those releases wrote a checkpoint within a second of each write.
    */
   private List<TimeMark> marksOfLedger(long upTo) {
     ReplicationHistory history = branch.inspector().history();

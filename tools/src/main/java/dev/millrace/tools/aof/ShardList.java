@@ -29,18 +29,18 @@ public final class ShardList {
   public static final String REPLACED = "replaced";
 
   /**
-   * A master with its replicas.
+   * A master with its replicas. Times are in Unix milliseconds.
    *
-   * @param absentUntil when it was last seen not to exist yet, in Unix milliseconds; 0 for never
-   * @param goneSince when it was first seen without slots; 0 while it has some
+   * @param absentUntil the last time the cluster was seen without this shard; 0 if never
+   * @param goneSince when the shard was first seen without slots; 0 while it has slots
    */
   public record Shard(String name, long absentUntil, long goneSince, Set<String> nodes) {
-    /** Whether it has left the cluster. */
+    /** Whether the shard has left the cluster. */
     public boolean isGone() {
       return goneSince != 0;
     }
 
-    /** Whether it may have had keys at that time. */
+    /** Whether the shard may have had keys at the given time. */
     boolean existedAt(long millis) {
       return millis > absentUntil && (!isGone() || millis < goneSince);
     }
@@ -55,8 +55,8 @@ public final class ShardList {
   }
 
   /**
-   * Returns a note for each replacement of all shards up to a time, as after a restore into a new
-   * cluster.
+   * Returns a note for each time a different cluster took over the backup, up to the given time.
+   * That happens, for example, after a restore into a new cluster.
    */
   public static List<String> replacementsUpTo(Location backup, long millis) throws IOException {
     return Objects.requireNonNullElse(backup.text(REPLACED), "")
@@ -94,7 +94,7 @@ public final class ShardList {
     new DirectoryLocation(data).write(FILE, encode(shards));
   }
 
-  /** The file's content. */
+  /** Encodes the shards as the content of the {@code shards} file. */
   public static byte[] encode(List<Shard> shards) {
     return shards.stream()
         .map(shard ->

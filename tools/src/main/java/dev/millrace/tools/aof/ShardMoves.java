@@ -19,8 +19,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard's slot migration state at a {@link RestorePoint}, derived from its {@link CopyMarks}
- * and MIGRATE commands. Times are upper bounds on that shard's clock.
+ * One shard's slot migration state at a {@link RestorePoint}, derived from its marker keys ({@link
+ * CopyMarks}) and MIGRATE commands. Each time is the latest at which the event could have happened,
+ * by that shard's clock.
  *
  * <p>Owned by: one thread.
  */
@@ -39,17 +40,19 @@ final class ShardMoves {
   /** What a migration last did to a slot. */
   enum Event {
     NONE,
-    /** An import began, or the shard lost the slot. */
+    /**
+     * The slot's keys were marked as copies, because an import began or the shard lost the slot.
+     */
     MARKED,
-    /** The shard became the owner of its copy. */
+    /** The shard became the owner of a slot that it had held as a copy. */
     TAKEN_OVER,
-    /** The shard deleted its copy. */
+    /** The shard deleted its copy of the slot's keys. */
     DISCARDED,
     KEY_ARRIVED,
     KEY_LEFT
   }
 
-  /** The last command on a key. */
+  /** The time of the last write to a key, and whether MIGRATE made that write. */
   record LastWrite(long millis, boolean byMigrate) {}
 
   private final RestorePoint point;
@@ -65,9 +68,10 @@ final class ShardMoves {
   private @Nullable MigrationLabel label;
 
   /**
-   * Reads the base and the stream.
+   * Scans the base snapshot and the replication stream for migration events.
    *
-   * @param isAlone whether no other shard is restored, so that only marks matter
+   * @param isAlone whether this is the only shard being restored, in which case only marker keys
+   *     matter
    */
   ShardMoves(RestorePoint point, StreamKeys stream, boolean isAlone) throws IOException {
     this.point = point;
@@ -95,7 +99,8 @@ final class ShardMoves {
 
   private void take(Request request, long millis) {
     if (request.is(0, PING)) {
-      // Keep the current label, because a long command's checksum is also a PING.
+      // Do not overwrite the transaction's migration label: a later PING may be a long command's
+      // checksum.
       label = label == null ? MigrationLabel.of(request) : label;
     } else if (request.is(0, EXEC)) {
       label = null;
@@ -150,11 +155,13 @@ final class ShardMoves {
     int slot = slot(request, key);
     writeMillis[slot] = millis;
     if (label != MigrationLabel.OUT) {
-      // An import goes on for a while after FLUSHALL has deleted its marks.
+      // Treat imported writes as copies even without a marker key, because an import continues
+      // briefly after FLUSHALL deletes its markers.
       copies.set(slot, label == MigrationLabel.IN);
     }
     if (request.is(0, RESTORE_ASKING)) {
-      // IMPORTING has emptied this slot, but a range marker remains valid for its other slots.
+      // SETSLOT IMPORTING deleted this slot's old copy. Unmark only this slot, not the marker's
+      // whole range.
       marks.values().forEach(slots -> slots.clear(slot));
       note(slot, Event.KEY_ARRIVED, millis);
     } else if (label == MigrationLabel.OUT && request.is(0, DEL)) {
@@ -172,7 +179,8 @@ final class ShardMoves {
   }
 
   /**
-   * Reads beyond the point, as far as the stream is intact, until the fate of each copy is known.
+   * Finds the slot copies that this shard later took over unchanged. Reads past the restore point
+   * until every copy is decided or the intact data ends.
    */
   private void findFinalCopies() {
     BitSet unchanged = (BitSet) copies.clone();
@@ -192,7 +200,7 @@ final class ShardMoves {
         }
       }
     } catch (IOException corruptAfterThePoint) {
-      // The other copies are not known to be final, and a restore that needs them fails.
+      // Leave the remaining slot copies unconfirmed. A restore that needs them will fail.
     }
   }
 
@@ -215,7 +223,9 @@ final class ShardMoves {
     }
   }
 
-  /** The last command since the base on each of these keys that has one. */
+  /**
+   * Returns the last write to each given key, omitting keys not written since the base snapshot.
+   */
   Map<String, LastWrite> lastWrites(Set<String> keys) throws IOException {
     Map<String, LastWrite> found = new HashMap<>();
     Times times = new Times();
@@ -244,18 +254,18 @@ final class ShardMoves {
     return point.branch().shard();
   }
 
-  /** The time of the point; the greatest possible one if it is not known. */
+  /** The time of the restore point; {@code Long.MAX_VALUE} if it is unknown. */
   long millis() {
     TimeMark time = point.time();
     return time == null ? Long.MAX_VALUE : time.millis();
   }
 
-  /** Events before this time are hidden in the base. */
+  /** The time of the base snapshot. Migration events before this time cannot be seen. */
   long baseMillis() {
     return baseMillis;
   }
 
-  /** Whether the keys of a slot are copies of another shard's. */
+  /** Whether this shard's keys in the slot are only copies of keys that another shard owns. */
   boolean isCopy(int slot) {
     return copies.get(slot);
   }
@@ -272,22 +282,25 @@ final class ShardMoves {
     return events[slot];
   }
 
-  /** When the {@link #event} was; 0 if there is none. */
+  /** The time of the slot's last migration {@link #event}; 0 if there is none. */
   long eventMillis(int slot) {
     return eventMillis[slot];
   }
 
-  /** When a key of the slot was last written; 0 if not since the base. */
+  /** The time of the last write to the slot; 0 if there was none since the base snapshot. */
   long writeMillis(int slot) {
     return writeMillis[slot];
   }
 
-  /** The keys that MIGRATE deleted shortly before the point, and when. */
+  /** The deletion time of each key that MIGRATE removed shortly before the restore point. */
   Map<String, Long> departures() {
     return departures;
   }
 
-  /** Translates offsets, in ascending order, to the times by which they were reached. */
+  /**
+   * Converts each offset to the time by which it was written. Offsets must be queried in ascending
+   * order.
+   */
   private final class Times {
     private final Iterator<TimeMark> later;
     private @Nullable TimeMark current;

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides from which shards a slot is restored. A shard's keys count unless they are marked as
- * copies. The exceptions are the moments of a handoff, when both shards or neither has the mark.
- * Two shards share a slot while MIGRATE moves it.
+ * Decides from which shards a slot is restored. Normally a shard's keys are restored unless they
+ * are marked as migration copies. During a slot handoff, both shards or neither may be marked,
+ * which needs extra rules. While MIGRATE moves a slot, two shards each own some of its keys.
  */
 final class SlotOwners {
   private SlotOwners() {}
@@ -30,7 +30,7 @@ final class SlotOwners {
     if (!owners.isEmpty()) {
       return owners;
     }
-    // No write reached a final copy before the handoff, so it equals what the source served.
+    // Use a copy that stayed unchanged until the handoff, because it equals what the source served.
     if (shards.stream().anyMatch(shard -> shard.isFinalCopy(slot))) {
       return holders.stream().filter(holder -> holder.isFinalCopy(slot)).toList();
     }
@@ -47,7 +47,7 @@ final class SlotOwners {
     return shard.event(slot) == Event.TAKEN_OVER || shard.event(slot) == Event.KEY_ARRIVED;
   }
 
-  /** Whether another shard has taken the slot over, and this one has not learned of it yet. */
+  /** Whether another shard has taken over the slot without {@code holder} knowing yet. */
   private static boolean isSuperseded(
       ShardMoves holder, int slot, List<ShardMoves> shards, List<ShardMoves> holders)
       throws IOException {
@@ -59,7 +59,8 @@ final class SlotOwners {
         if (holder.writeMillis(slot) <= handoff) {
           return true;
         }
-        // Otherwise the slot may have come back empty, which leaves no trace in the stream.
+        // This is a conflict only if the other shard has keys too. If not, the empty slot may have
+        // moved back, which the replication stream does not record.
         if (holders.contains(other)) {
           throw new IOException(
               "both "

@@ -6,7 +6,7 @@ import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
 /**
- * Walks over stream bytes command by command, with access to their arguments.
+ * Iterates over the commands in a piece of the replication stream, with access to their arguments.
  *
  * <p>Owned by: one thread.
  */
@@ -21,7 +21,7 @@ final class StreamCursor {
   private long[] positions = new long[8];
   private int[] lengths = new int[8];
 
-  /** Begins before the first command of {@code bytes}, which start at a command boundary. */
+  /** Positions the cursor before the first command. The bytes must start at a command boundary. */
   StreamCursor(MemorySegment bytes) {
     this.bytes = bytes;
   }

@@ -12,14 +12,14 @@ import java.lang.foreign.ValueLayout;
 import java.util.List;
 import java.util.function.LongConsumer;
 
-/** The commands of a branch that lie wholly in {@code [from, to)}. */
+/** The commands of a {@link Branch} that lie entirely within the offsets {@code [from, to)}. */
 record StreamRange(Branch branch, long from, long to) {
   private static final int CHUNK_BYTES = 64 << 10;
 
-  /** So much of a segment is mapped, or decompressed, at a time. */
+  /** The number of segment bytes to memory-map or decompress at a time. */
   private static final long PIECE_BYTES = 8 << 20;
 
-  /** Throws if a part of it is missing. */
+  /** Throws if any part of the range is missing. */
   void requireWhole() throws IOException {
     List<Branch.Segment> all = branch.segments();
     for (int i = 1; i < all.size(); i++) {
@@ -36,15 +36,18 @@ record StreamRange(Branch branch, long from, long to) {
         .toList();
   }
 
-  /** Where the reading begins: only a segment is known to begin with a command. */
+  /**
+   * The offset at which decoding starts: the first segment's start, which is a known command
+   * boundary.
+   */
   long start() {
     return segments().getFirst().start();
   }
 
   /**
-   * Verifies and decodes it, and returns the database that it selects last.
+   * Verifies and decodes the range, and returns the database selected at its end.
    *
-   * @param progress is given the size of each piece
+   * @param progress receives the size of each chunk read
    */
   int read(CommandTable commands, StreamWrites.Visitor visitor, LongConsumer progress)
       throws IOException {
@@ -58,7 +61,8 @@ record StreamRange(Branch branch, long from, long to) {
             branch.read(segment, at, pieceEnd, (_, bytes) -> feed(bytes, writes));
             progress.accept(pieceEnd - at);
           }
-          // A running server may be in the middle of its last command.
+          // Allow an incomplete command only at the end of the range, where a server may still be
+          // writing.
           if (writes.offset() < end && end < to) {
             throw new EOFException("it ends inside a command");
           }

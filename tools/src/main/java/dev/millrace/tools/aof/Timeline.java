@@ -20,12 +20,12 @@ public record Timeline(String name, List<Branch> branches) {
     return new DirectoryLocation(directory).timeline();
   }
 
-  /** The branch that is or was written last. */
+  /** The most recent {@link Branch}, which may still be growing. */
   public Branch newest() {
     return branches.getLast();
   }
 
-  /** The end of the newest branch. */
+  /** Returns the restore point at the end of the newest {@link Branch}. */
   public RestorePoint end() throws IOException {
     Branch branch = newest();
     if (!branch.missingEnd().isEmpty()) {
@@ -41,8 +41,9 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Says where, up to a branch, a dataset with another history replaced the one before it, as after
-   * an empty restart or a restore, and where the master went back to an earlier offset.
+   * Returns a note for each break in the backup's history, up to {@code last}. There are two kinds.
+   * An unrelated dataset replaced the data, as after an empty restart or a restore. Or the master
+   * went back to an earlier offset.
    */
   public List<String> replacementsUpTo(Branch last) throws IOException {
     List<String> lines = new ArrayList<>();
@@ -70,12 +71,15 @@ public record Timeline(String name, List<Branch> branches) {
     return lines;
   }
 
-  /** The mark from which a restore by time uses a branch; null if it never does. */
+  /**
+   * Returns the earliest timestamp for which a restore by time selects this {@link Branch}; null if
+   * there is none.
+   */
   public @Nullable TimeMark firstMarkOf(Branch branch) throws IOException {
     return branch.times().firstAfter(latestMillis(branches.subList(0, branches.indexOf(branch))));
   }
 
-  /** The time of the last mark in the last of these branches that has any; otherwise 0. */
+  /** Returns the last timestamp of the newest {@link Branch} that has timestamps, or 0. */
   public static long latestMillis(List<? extends Branch> branches) throws IOException {
     long millis = 0;
     for (int i = branches.size() - 1; i >= 0 && millis == 0; i--) {
@@ -84,7 +88,10 @@ public record Timeline(String name, List<Branch> branches) {
     return millis;
   }
 
-  /** The restore point for a time. If two masters overlapped, the newer one wins. */
+  /**
+   * Returns the restore point for a time. If two masters were active then, uses the newer master's
+   * data.
+   */
   public RestorePoint atTime(long millis) throws IOException {
     Branch chosen = branches.getFirst();
     for (Branch branch : branches.reversed()) {
@@ -101,7 +108,10 @@ public record Timeline(String name, List<Branch> branches) {
     return RestorePoint.verified(chosen, mark.offset(), mark);
   }
 
-  /** The point at an offset, which must belong to one branch only. */
+  /**
+   * Returns the restore point at an offset. Throws if the offset exists in more than one {@link
+   * Branch}.
+   */
   RestorePoint atOffset(long offset) throws IOException {
     List<Branch> holding = holding(offset);
     if (holding.size() > 1) {

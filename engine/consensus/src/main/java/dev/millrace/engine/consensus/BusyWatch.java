@@ -8,20 +8,24 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Tells the other nodes that this one is alive while its executor runs a long command, so that they
- * neither replace nor dismiss it. It falls silent once one command exceeds {@code
- * busy-reply-threshold}, and with the process. It renews no lease, so safety does not depend on it.
+ * Sends liveness notices while the executor runs a long command, so that other nodes do not replace
+ * this node or remove it from the in-sync set. The notices stop if one command exceeds {@code
+ * busy-reply-threshold}, or if the process stops. They renew no lease, so safety does not depend on
+ * them.
  *
  * <p>Threads: {@link #ticked} runs on the executor, {@link #look} on {@code consensus-busy}.
  */
 final class BusyWatch implements AutoCloseable {
-  /** Half as long again as the executor's ticks are apart. */
+  /** The executor counts as busy after this long without a tick: 1.5 × the tick interval. */
   private static final long BUSY_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long NOTICE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** For a threshold of 0, which limits no script: a node that hangs must still be replaced. */
+  /**
+   * Used if {@code busy-reply-threshold} is 0 (unlimited), because a hung node must still be
+   * replaced.
+   */
   private static final long DEFAULT_THRESHOLD_MILLIS = 5000;
 
   private record Tick(long nanos, Map<String, Message> notices) {}
@@ -32,15 +36,15 @@ final class BusyWatch implements AutoCloseable {
   private volatile Tick last;
   private volatile boolean isClosed;
 
-  // The watching thread's own.
+  // Accessed only by the consensus-busy thread.
   private long seenProgress;
   private long commandSince;
   private long sentAt;
 
   /**
-   * A watch that is not started yet.
+   * Creates the watcher without starting its thread.
    *
-   * @param progress changes with each command
+   * @param progress a counter that changes with each command
    */
   BusyWatch(
       LongSupplier progress,
@@ -67,13 +71,15 @@ final class BusyWatch implements AutoCloseable {
         });
   }
 
-  /** For how long the executor has been kept from its ticks; 0 if no longer than usual. */
+  /** Returns the time since the executor's last tick, or 0 if the next tick is not overdue. */
   long busyNanos(long now) {
     long gap = now - last.nanos;
     return gap > BUSY_AFTER_NANOS ? gap : 0;
   }
 
-  /** The executor has had time for a tick; these notices, by address, are due if it gets busy. */
+  /**
+   * Records an executor tick, and the notice to send to each address if the executor becomes busy.
+   */
   void ticked(long now, Map<String, Message> notices) {
     last = new Tick(now, notices);
   }

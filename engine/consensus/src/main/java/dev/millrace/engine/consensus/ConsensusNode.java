@@ -129,8 +129,8 @@ final class ConsensusNode
   }
 
   /**
-   * Periodic tick. The work runs between two rounds, when every written reply has reached the reply
-   * gate.
+   * Periodic tick. The work runs between executor loop iterations, when all pending replies have
+   * been queued in the reply gate.
    */
   void tick() {
     ticks++;
@@ -220,13 +220,16 @@ final class ConsensusNode
       }
     } else if (message instanceof Message.Reads reads
         && present.peers().mustCommitFirst(reads, verdict)) {
-      // The reply gate then holds the verdict until the commit, which requires a valid lease.
+      // Hold this reply until the current writes are committed, which requires a valid leader
+      // lease.
       from.client().sawData(true);
     }
     return verdict.name();
   }
 
-  /** Derives a follower's supported commands from its version if its hello does not list them. */
+  /**
+   * Derives a follower's supported commands from its version, if its handshake did not list them.
+   */
   private void learnRelease(Member present, Message.Hello hello, int tries) {
     Profiles profiles = present.peers().profiles();
     host.peers()
@@ -234,7 +237,7 @@ final class ConsensusNode
             hello.address(),
             version -> {
               if (!profiles.of(hello.node()).abilities().isEmpty()) {
-                // It has been upgraded meanwhile.
+                // The follower has since been upgraded and has announced its supported commands.
                 return;
               }
               if (version.isEmpty() && tries > 1) {
@@ -265,8 +268,8 @@ final class ConsensusNode
   }
 
   /**
-   * Rejects a PUBLISH that may miss its subscribers because the client mistakes this node for the
-   * leader. PUBLISH otherwise runs on any node.
+   * Rejects a PUBLISH from a client that may mistake this node for the leader, because the message
+   * could miss its subscribers. Other clients may publish on any node.
    */
   void requireAudience(Client client) {
     Member present = member;

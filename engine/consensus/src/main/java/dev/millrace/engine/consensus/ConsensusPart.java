@@ -18,8 +18,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The plugin that makes a server a node of a consensus group if {@code consensus-voters} is set.
- * Every data server instantiates it, so everything else is created only when it is enabled.
+ * The plugin that adds a server to a consensus group if {@code consensus-voters} is set. Every data
+ * server instantiates this class, so it creates its components only if consensus is enabled.
  */
 public final class ConsensusPart implements ServerPart {
   /** Commands that would change the server's role without the voters. */
@@ -64,7 +64,7 @@ public final class ConsensusPart implements ServerPart {
     }
     if (command.equals("cluster|reset")) {
       return call -> {
-        // It would delete the keys, and the node would remain an in-sync replica.
+        // CLUSTER RESET would delete a follower's keys while it still counts as an in-sync replica.
         if (node().isFollower()) {
           throw new CommandError(
               "ERR not allowed on a follower in consensus mode, which the voters can still elect."
@@ -85,8 +85,9 @@ public final class ConsensusPart implements ServerPart {
   }
 
   /**
-   * Checks that all followers can apply a command. The gatekeeper does not cover commands after a
-   * script's first write, RESTORE payloads or imports.
+   * Wraps a handler with a check that all followers can apply the command. This covers what the
+   * {@link Gatekeeper} check misses: RESTORE payloads, imports, and commands after a script's first
+   * write.
    */
   private CommandHandler applicable(String command, CommandHandler handler) {
     if (EarlierReleases.OLDEST.contains(command) && !command.startsWith("restore")) {
@@ -105,7 +106,9 @@ public final class ConsensusPart implements ServerPart {
     return isOn ? List.of(new Guard()) : List.of();
   }
 
-  /** Delegates lazily, because gatekeepers are registered before the node exists. */
+  /**
+   * Looks up the consensus node on each call, because gatekeepers are registered before it exists.
+   */
   private final class Guard implements Gatekeeper {
     @Override
     public @Nullable String refusal(Command command, Asked asked) {

@@ -3,7 +3,8 @@ package dev.millrace.engine.consensus;
 import java.util.Set;
 
 /**
- * The {@link ReplicaAbilities} of the releases that do not announce them. These lists are final.
+ * Lists the write commands and module types ({@link ReplicaAbilities}) of old releases that do not
+ * announce their own. These lists never change.
  */
 final class EarlierReleases {
   private static final String OF_0_1 =
@@ -31,12 +32,15 @@ final class EarlierReleases {
       json.toggle type:ReJSON-RL
       """;
 
-  /** What every release can apply. */
+  /** The write commands and module types that every release supports. */
   static final Set<String> OLDEST = Set.of(OF_0_1.split("\\s+"));
 
   private EarlierReleases() {}
 
-  /** By {@code millrace_version}; those of the oldest release for one that is unknown. */
+  /**
+   * Returns the commands and types that a {@code millrace_version} supports. An unknown version is
+   * treated as the oldest release.
+   */
   static Set<String> abilitiesOf(String version) {
     return version.startsWith("0.2.") ? Set.of((OF_0_1 + ADDED_IN_0_2).split("\\s+")) : OLDEST;
   }

@@ -7,19 +7,20 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Disconnects the clients that may take this node for the leader when it is not. Sentinel clients
- * ask for the leader's address only when they connect, and some then ignore {@code READONLY}.
+ * Disconnects clients that may mistake this node for the leader. Sentinel clients ask for the
+ * leader's address only when they connect, and some then ignore {@code READONLY}.
  *
- * <p>All are disconnected when a leadership ends. But a client may be back before the voters name
- * the next leader. So a connection from that time is closed with the first command that is refused.
+ * <p>All clients are disconnected when this node loses leadership. A client may reconnect here
+ * before the next leader is elected, though. Such a connection is closed as soon as one of its
+ * commands is refused.
  *
  * <p>Owned by: executor thread.
  */
 final class LeaderClients {
-  /** A voter that lags may name the former leader for a moment longer. */
+  /** How long after an election a lagging voter may still direct clients to the former leader. */
   private static final long LAGGING_VOTER_MILLIS = 5000;
 
-  /** Whom the voters name as the leader. */
+  /** Which node the voters report as the leader. */
   enum Named {
     UNKNOWN,
     THIS_NODE,
@@ -33,7 +34,7 @@ final class LeaderClients {
   private Named named = Named.UNKNOWN;
   private long nextSweep = Long.MAX_VALUE;
 
-  /** Until then the voters may have sent clients here. */
+  /** The latest time at which the voters may have directed clients to this node. */
   private long namedUntil = Long.MAX_VALUE;
 
   LeaderClients(
@@ -45,9 +46,10 @@ final class LeaderClients {
   }
 
   /**
+   * Records the current leader, and disconnects waiting clients if leadership stays unconfirmed.
    * Call this regularly.
    *
-   * @param isSettled whether this node can confirm that it leads, or hears from the leader
+   * @param isSettled whether this node is a confirmed leader or is in contact with the leader
    */
   void update(Named next, boolean isSettled) {
     long now = clockMillis.getAsLong();
@@ -60,13 +62,16 @@ final class LeaderClients {
     nextSweep = isSettled ? Long.MAX_VALUE : Math.min(nextSweep, now + 2 * timeoutMillis);
     if (now >= nextSweep) {
       nextSweep = now + timeoutMillis;
-      // These send nothing that could be refused. In a cluster the bus carries the messages.
+      // Blocked clients and subscribers send no commands, so they would never see an error. In a
+      // cluster, subscribers can stay because the bus delivers their messages.
       disconnect(client ->
           client.isBlocked() || (client.isSubscriber() && !isInCluster && mayBeMisled(client)));
     }
   }
 
-  /** Whether the voters may have named this node when that client connected. */
+  /**
+   * Whether the voters may have been reporting this node as the leader when the client connected.
+   */
   boolean mayBeMisled(Client client) {
     return client.createdMillis() <= namedUntil;
   }
@@ -87,7 +92,10 @@ final class LeaderClients {
     }
   }
 
-  /** Neither a replica, nor an operator who waits for a takeover or a shutdown. */
+  /**
+   * Whether this is a normal client: not a replica, nor an operator awaiting a takeover or
+   * shutdown.
+   */
   private static boolean isOrdinary(Client client) {
     Client.Blocker blocker = client.blocker();
     return client.connection() != null
@@ -101,7 +109,7 @@ final class LeaderClients {
     if (client.isBlocked() || client.isSuspended() || client.repliesHeld() > 0) {
       client.kill();
     } else {
-      // It may have acknowledgements to read.
+      // Flush pending replies before closing, because they may acknowledge writes.
       client.closeAfterReply();
       clients.wrote(client);
     }

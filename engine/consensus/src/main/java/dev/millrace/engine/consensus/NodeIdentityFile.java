@@ -14,11 +14,11 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a node's {@link NodeIdentity} next to its AOF, because a node that has lost the AOF is
- * another node. One line: name, incarnation, group, epoch, lease in milliseconds, and the epoch and
- * offset it had committed. Files of older releases end after the epoch.
+ * Stores a node's {@link NodeIdentity} next to its AOF, so that a node that loses the AOF also gets
+ * a new identity. The file has one line: name, incarnation, group, epoch, lease in milliseconds,
+ * committed epoch and committed offset. Files of older releases have only the first four fields.
  *
- * <p>Threads: one at a time, which may wait for a disk.
+ * <p>Threads: one at a time; calls may block on disk I/O.
  */
 final class NodeIdentityFile {
   private static final String NAME = "consensus.node";

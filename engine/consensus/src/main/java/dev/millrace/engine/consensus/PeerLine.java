@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries messages to other nodes as {@code REPLCONF consensus}, which a replication user may run.
- * They are rare, so each has a connection and a thread of its own.
+ * Sends messages to other nodes as {@code REPLCONF consensus}, a command that the replication ACL
+ * user may run. Messages are rare, so each gets its own connection and thread.
  */
 final class PeerLine {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLine.class);
@@ -86,13 +86,14 @@ final class PeerLine {
     return new String[] {"REPLCONF", "consensus", message.text()};
   }
 
-  /** Opens a replication link with {@code hello}. On the link's thread. */
+  /** Sends the consensus handshake on a new replication link. Runs on the link's thread. */
   static Verdict greet(MasterConnection master, Message.Hello hello) throws IOException {
     String reply = master.ask(command(hello));
     if (!reply.startsWith(UNKNOWN_OPTION)) {
       return reply.startsWith("+") ? Verdict.of(reply) : Verdict.NOT_LEADER;
     }
-    // During a rolling upgrade the leader may not know the message, so verify it by INFO.
+    // During a rolling upgrade the leader may not support the handshake, so check its identity with
+    // INFO.
     String info = master.askForText(INFO_BYTES_MAX, "INFO", "consensus");
     List<String> expected =
         List.of(

@@ -13,10 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connection by which a follower has its reads confirmed by one leader. Its user has one
- * request open at a time, and closes it to give that up.
+ * The connection on which a follower asks the leader to confirm that its reads are up to date. The
+ * caller sends one request at a time, and closes the connection to cancel a request.
  *
- * <p>Owned by: the thread {@code consensus-reads}; {@link #ask} and {@link #close} are for any.
+ * <p>Owned by: the thread {@code consensus-reads}; any thread may call {@link #ask} and {@link
+ * #close}.
  */
 final class ReadLine implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReadLine.class);
@@ -30,7 +31,7 @@ final class ReadLine implements AutoCloseable {
   private volatile boolean isClosed;
   private volatile @Nullable VoterConnection connection;
 
-  /** Connects with the first request. */
+  /** Starts the sending thread. The connection is opened on the first request. */
   ReadLine(PartContext server, String address) {
     this.server = server;
     this.address = address;

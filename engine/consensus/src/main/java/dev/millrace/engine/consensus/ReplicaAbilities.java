@@ -16,12 +16,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a leader from running a write that an in-sync replica of an earlier release could not
- * apply: that replica would stop, and with {@code min-replicas-to-write} all writes would.
+ * Makes the leader refuse writes that an in-sync replica on an older release cannot apply. Such a
+ * write would stop that replica and, with {@code min-replicas-to-write}, block all writes.
  *
- * <p>A node's abilities are the names of its write commands and of its module types, so a later
- * release that adds one needs to declare nothing. One that extends a command propagates the earlier
- * form.
+ * <p>A node's "abilities" are the names of its write commands and module types, so new commands and
+ * types are covered automatically. A release that extends an existing command propagates it in the
+ * older form.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,15 +33,15 @@ final class ReplicaAbilities {
   private Set<String> own = Set.of();
   private Map<String, Profile> replicas = Map.of();
 
-  /** The error for each ability that a replica lacks. */
+  /** The error message for each command or module type that some replica does not support. */
   private final Map<String, String> errors = new HashMap<>();
 
-  /** Asks {@code findOwn} once, when all commands have been declared. */
+  /** Calls {@code findOwn} lazily and only once, after all commands have been declared. */
   ReplicaAbilities(Supplier<Set<String>> findOwn) {
     this.findOwn = findOwn;
   }
 
-  /** What this server can apply. */
+  /** Returns the names of this server's write commands and module types. */
   static Set<String> of(PartContext server) {
     Set<String> all = new HashSet<>(server.commands().writeCommands());
     for (int type = 0; type < Keyspace.TYPES; type++) {
@@ -59,7 +59,7 @@ final class ReplicaAbilities {
     return own;
   }
 
-  /** Sets the replicas that writes wait for, by their addresses. */
+  /** Sets the replicas that must acknowledge writes, keyed by address. */
   void update(Map<String, Profile> awaited) {
     if (awaited.equals(replicas)) {
       return;
@@ -95,12 +95,15 @@ final class ReplicaAbilities {
             + ".";
   }
 
-  /** Whether every replica can apply all that this server can. */
+  /** Whether every replica supports all of this server's write commands and module types. */
   boolean areComplete() {
     return errors.isEmpty();
   }
 
-  /** Why a command of this full name may not run; null if it may. */
+  /**
+   * Returns the error for a command that some replica does not support, or null. Takes the full
+   * name.
+   */
   @Nullable String refusal(String command) {
     return errors.get(command);
   }

@@ -6,15 +6,13 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/**
- * Warns of directives that steer a failover under Sentinels or in a cluster, but not with voters.
- */
+/** Warns about Sentinel and Cluster failover directives that have no effect in consensus mode. */
 final class SentinelDirectives {
   private record Ignored(Directive directive, BooleanSupplier matters, String instead) {}
 
   private SentinelDirectives() {}
 
-  /** Warns of those that are set now, and of each that {@code CONFIG SET} changes later. */
+  /** Warns about each ignored directive that is set now, or later by {@code CONFIG SET}. */
   static void watch(Config config, Consumer<String> warn) {
     for (Ignored each : all(config)) {
       Runnable check =

@@ -57,10 +57,10 @@ final class ServerHost implements Host {
   private boolean isTickDue;
   private @Nullable ShardRole shard;
 
-  // Also closed by the thread that stops the server.
+  // Volatile because the shutdown thread also closes this connection.
   private volatile @Nullable ReadLine readLine;
 
-  // Written by the executor, read by the link's thread.
+  // Written by the executor, read by the replication link's thread.
   private volatile String name = "";
   private volatile String groupId = "";
   private volatile Message.@Nullable Hello hello;
@@ -126,7 +126,10 @@ final class ServerHost implements Host {
     shard = role;
   }
 
-  /** In a cluster, gives this leader the shard's slots, and introduces its new followers. */
+  /**
+   * In cluster mode, assigns the shard's slots to this leader and invites new followers into the
+   * cluster.
+   */
   void leadShard(Group group) {
     ShardRole role = shard;
     if (role == null) {
@@ -149,7 +152,10 @@ final class ServerHost implements Host {
     }
   }
 
-  /** Empty for a follower of an older release, which does not send it. */
+  /**
+   * Returns the follower's cluster node description; empty for older releases, which do not send
+   * it.
+   */
   private static String clusterNode(Message.@Nullable Hello greeting) {
     return greeting == null ? "" : greeting.profile().clusterNode();
   }

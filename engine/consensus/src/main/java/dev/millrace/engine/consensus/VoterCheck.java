@@ -20,9 +20,11 @@ import java.util.stream.Collectors;
  * <p>Threads: any that may block.
  */
 final class VoterCheck {
-  /** Why a voter is trusted. */
+  /** The reason for trusting a voter. */
   enum Basis {
-    /** The voter knows this node's group. Valid for the lifetime of the connection. */
+    /**
+     * The voter knows this node's group ID. This proof lasts for the lifetime of the connection.
+     */
     PROOF,
     /** A majority of the voters currently belongs to the same deployment as this voter. */
     MAJORITY

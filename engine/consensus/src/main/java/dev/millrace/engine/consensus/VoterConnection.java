@@ -12,14 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a voter or another node, with the same password and TLS as to a master.
+ * A connection to a voter or another node. It uses the replication password and TLS settings.
  *
- * <p>Owned by: one thread, which waits for the answers.
+ * <p>Owned by: one thread, which blocks until each reply arrives.
  */
 public final class VoterConnection implements AutoCloseable {
   private static final int CONNECT_SECONDS = 1;
 
-  /** The voters may have to elect a Raft leader before they can reply. */
+  /** The reply timeout. It leaves time for the voters to elect a Raft leader first. */
   private static final int ANSWER_SECONDS = 3;
 
   private final MasterConnection connection;
@@ -78,7 +78,7 @@ public final class VoterConnection implements AutoCloseable {
     patienceSeconds = (int) TimeUnit.DAYS.toSeconds(1);
   }
 
-  /** Sends a command whose reply is a text; null for any other reply. */
+  /** Sends a command and returns its bulk string reply, or null for any other reply type. */
   @Nullable String askForText(int bytesMax, String... words) throws IOException {
     return connection.askForText(bytesMax, words);
   }

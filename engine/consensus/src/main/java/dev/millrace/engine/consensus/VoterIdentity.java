@@ -6,11 +6,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reply to {@code VOTER IDENTITY}, by which a node tells its own voters from foreign ones.
+ * The reply to {@code VOTER IDENTITY}. A node uses it to check that a voter belongs to the node's
+ * own deployment.
  *
  * @param deployment the ID of the voter's deployment; empty while it has none
- * @param groupId the ID of the group that was asked for; empty if the voter knows none of that name
- * @param voters the addresses of all voters; empty if this one has not been added yet
+ * @param groupId the ID of the requested group; empty if the voter does not know that group
+ * @param voters the addresses of all voters; empty if the replying voter has not been added yet
  */
 public record VoterIdentity(String deployment, String groupId, Set<String> voters) {
   private static final String NONE = "-";

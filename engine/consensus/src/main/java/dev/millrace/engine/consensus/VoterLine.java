@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends requests to the voters, one request at a time. A node's own request also goes to the next
- * voter if the first is slow, because that one may have been lost with the leader's machine.
+ * Sends requests to the voters, one request at a time. Polls and proposals are hedged: if one voter
+ * is slow, the next is asked too. The slow voter may have been on the same machine as a failed
+ * leader.
  *
  * <p>Threads: any; replies are delivered on the executor thread.
  */
@@ -82,7 +83,9 @@ final class VoterLine implements Voters, AutoCloseable {
     return (words, _) -> then.accept(words == null ? null : Answer.of(words));
   }
 
-  /** Sends any request, to one voter at a time; fails at once when too many are pending. */
+  /**
+   * Sends a request without hedging, trying the voters in turn. Fails at once if the queue is full.
+   */
   void ask(List<String> words, Told then) {
     submit(new Question(words, Long.MAX_VALUE, then));
   }
@@ -165,7 +168,7 @@ final class VoterLine implements Voters, AutoCloseable {
       this.voter = voter;
     }
 
-    /** Sends a request, unless the voter has not replied to the last one. */
+    /** Sends a request to this voter. Returns false if the previous request is still pending. */
     boolean start(List<String> words, BlockingQueue<Result> results) {
       if (!isBusy.compareAndSet(false, true)) {
         return false;

@@ -6,9 +6,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Decides whether a node trusts the voter at one of its {@code consensus-voters} addresses. A voter
- * of another deployment would send a new node to that deployment's leader, keep a running node out
- * of its own elections, and apply {@code TAKEOVER FORCE} to the wrong group.
+ * Decides whether a node trusts the voter at one of its {@code consensus-voters} addresses.
+ * Trusting a voter of another deployment would do harm in three ways. A new node would follow the
+ * wrong leader, a running node would miss its group's elections, and {@code TAKEOVER FORCE} would
+ * hit the wrong group.
  *
  * <p>Threads: any.
  */
@@ -16,7 +17,10 @@ final class VoterTrust {
   private final Set<String> named;
   private final Supplier<String> groupId;
 
-  /** The voters' own names for each other, which may differ from those that the node uses. */
+  /**
+   * The voter addresses last reported by a trusted voter. They may differ from the configured
+   * addresses.
+   */
   private volatile Set<String> lastKnown = Set.of();
 
   /** Takes the configured voters and the node's group ID, which is empty before it joins. */
@@ -25,7 +29,10 @@ final class VoterTrust {
     this.groupId = groupId;
   }
 
-  /** Whether that voter knows this node's group. Group IDs are random, so that is proof. */
+  /**
+   * Whether the voter knows this node's random group ID, which proves that it is in the same
+   * deployment.
+   */
   boolean isProven(VoterIdentity voter) {
     boolean isProven = !voter.groupId().isEmpty() && voter.groupId().equals(groupId.get());
     if (isProven && !voter.voters().isEmpty()) {
@@ -35,8 +42,8 @@ final class VoterTrust {
   }
 
   /**
-   * Whether a majority belongs to the voter's deployment. This is the only evidence for a new node,
-   * or after all voters have lost their disks.
+   * Whether a majority of the voters is in the same deployment as the given voter. This is the only
+   * check possible on a new node, or after all voters have lost their disks.
    *
    * @param replies the configured voters' replies so far, including this voter's
    * @param isComplete whether no further reply will come
@@ -52,7 +59,8 @@ final class VoterTrust {
     if (2 * backing > named.size()) {
       return true;
     }
-    // The node may name voters that are yet to be added, or were removed.
+    // Fall back to a majority of the actual voters, because consensus-voters may also list future
+    // or removed voters.
     return isComplete
         && !voter.voters().isEmpty()
         && named.containsAll(voter.voters())

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One embedded server, from its start to its end. The public API is in another class loader, so it
- * sees this class only through types of the JDK: {@link #getAsInt} is the port, and {@link #run}
+ * Manages the lifecycle of one embedded server. The public API is in another class loader, so it
+ * uses this class only through JDK interfaces: {@link #getAsInt} returns the port, and {@link #run}
  * stops the server.
  *
  * <p>Threads: any.
@@ -105,7 +105,10 @@ final class RunningServer implements IntSupplier, Runnable {
     return server.port();
   }
 
-  /** Synchronized, so that a call during a SHUTDOWN waits until the files are released. */
+  /**
+   * Stops the server. Synchronized, so that a call during a SHUTDOWN waits until the files are
+   * released.
+   */
   @Override
   public synchronized void run() {
     if (stopped) {

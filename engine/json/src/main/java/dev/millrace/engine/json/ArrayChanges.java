@@ -62,7 +62,8 @@ final class ArrayChanges {
   }
 
   /**
-   * Joins the values with commas, plus a leading and a trailing one; each edit uses one of the two.
+   * Parses the path and joins the values as {@code ,a,b,}. An append uses the leading comma, and an
+   * insert uses the trailing comma.
    */
   private void parse(Call call, int firstValue) {
     work.parsePath(call, 2);
@@ -141,7 +142,7 @@ final class ArrayChanges {
     int first = nearestIndex(index, size);
     int last = nearestIndex(stop, size);
     int kept = size == 0 || index >= size ? 0 : Math.max(0, last - first + 1);
-    // In valkey-json a negative index is before the first element.
+    // valkey-json treats a negative index as before the first element, not as counted from the end.
     boolean differs = size > 0 && (stop < 0 ? kept > 0 : index < 0 && first > 0);
     if (differs && work.dialect.isValkey("a negative index in JSON.ARRTRIM")) {
       first = 0;

@@ -4,8 +4,9 @@ import dev.millrace.engine.json.path.Matches;
 import dev.millrace.engine.json.text.Rows;
 
 /**
- * What a command does at each location, for its {@link Propagation}. A location is a node of the
- * {@link Matches}, and text is a range of the command's values.
+ * Records each change that a command makes to a document, for {@link Propagation} to replicate. A
+ * change refers to a node of {@link Matches} and, if it has new JSON text, to a range of {@link
+ * Workspace#values}.
  *
  * <p>Owned by: executor thread.
  */
@@ -13,16 +14,19 @@ final class Changes implements AutoCloseable {
 
   /** The kind of change, which determines the meaning of its {@code from} and {@code to}. */
   enum Action {
-    /** Replaces the value with the text. */
+    /** Replaces the value with the JSON text in the change's range. */
     SET,
-    /** Adds the member in the text to the object. */
+    /** Adds an object member, whose name and value are the JSON text in the change's range. */
     ADD,
     DELETE,
-    /** The array keeps the elements from one index to another. */
+    /** Trims an array to the elements from index {@code from} to index {@code to}. */
     TRIM,
-    /** The command itself has the same effect at this location in every dialect. */
+    /**
+     * Replicas can rerun the command at this location, because all JSON modules give the same
+     * result.
+     */
     REPEAT,
-    /** Only the resulting value describes the change. */
+    /** The change must be replicated as the complete resulting value. */
     REWRITE
   }
 
@@ -38,7 +42,7 @@ final class Changes implements AutoCloseable {
     add(action, node, 0, 0);
   }
 
-  @SuppressWarnings("EnumOrdinal") // The rows last for one command.
+  @SuppressWarnings("EnumOrdinal") // Ordinals are safe here, because they are stored only for one command.
   void add(Action action, int node, int from, int to) {
     int row = rows.add();
     rows.set(row, ACTION, action.ordinal());
@@ -67,7 +71,10 @@ final class Changes implements AutoCloseable {
     return rows.get(change, TO);
   }
 
-  /** The position of each changed value; its complement where a member is added. */
+  /**
+   * Returns the byte position of each changed value, or {@code ~position} for an object that gains
+   * a member.
+   */
   int[] locations(Matches matches) {
     int[] locations = new int[count()];
     for (int i = 0; i < locations.length; i++) {

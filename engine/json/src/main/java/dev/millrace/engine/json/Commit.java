@@ -8,7 +8,7 @@ import dev.millrace.engine.json.document.Order;
 import java.util.function.IntConsumer;
 
 /**
- * Orders the matches of a write, and applies its edits.
+ * Sorts the path matches of a JSON write command, and applies the command's edits.
  *
  * <p>Owned by: executor thread.
  */
@@ -16,7 +16,7 @@ final class Commit {
   private static final CommandError REPEATED =
       new CommandError("ERR the JSON path matches a value more than once");
 
-  /** The matches in the order of the document; after {@link #sortMatches}. */
+  /** The path matches in document order. Valid after {@link #sortMatches}. */
   final Order sorted;
 
   private final Workspace work;
@@ -35,7 +35,10 @@ final class Commit {
     sorted.sort();
   }
 
-  /** Whether a value is matched twice. Only valkey-json allows that, and changes it once. */
+  /**
+   * Whether the path matches a value twice. valkey-json changes such a value once; in other
+   * dialects this throws.
+   */
   boolean hasRepeatedMatches() {
     for (int rank = 1; rank < sorted.count(); rank++) {
       if (sorted.position(rank) == sorted.position(rank - 1)) {
@@ -68,7 +71,7 @@ final class Commit {
   /**
    * Applies and propagates the edits, if there are any.
    *
-   * @param path the index of the path argument; options between the key and it only shape the reply
+   * @param path the index of the path argument; any options before the path affect only the reply
    */
   void apply(Call call, long entry, int key, int path, String event) {
     if (work.edits.size() > 0) {

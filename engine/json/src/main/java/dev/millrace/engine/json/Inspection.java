@@ -10,9 +10,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that tell something about each match: its type, length, names or size. A JSONPath
- * gets an array with a null for each match of another kind; a legacy path gets the result for its
- * first match.
+ * The read commands that report each matched value's type, length, member names or size. For a
+ * JSONPath, the reply is an array with a null for each match of the wrong type. For a legacy path,
+ * the reply is the first match's result.
  *
  * <p>Owned by: executor thread.
  */
@@ -60,7 +60,8 @@ final class Inspection {
       if (entry == 0 && !work.path.isLegacy()) {
         throw Workspace.NO_KEY;
       }
-      // As in RedisJSON, only the commands for objects accept a legacy path without a match.
+      // As in RedisJSON, an unmatched legacy path is an error, except in JSON.OBJLEN and
+      // JSON.OBJKEYS.
       if (!collect(entry, kind, result) && entry != 0 && kind != Kind.OBJECT) {
         throw Workspace.NO_PATH;
       }
@@ -133,7 +134,10 @@ final class Inspection {
     out.append('"');
   }
 
-  /** JSON.DEBUG MEMORY: a value takes about the bytes of its text. */
+  /**
+   * JSON.DEBUG MEMORY: reports the length of a value's JSON text, which approximates its memory
+   * use.
+   */
   void memory(Call call) {
     Words.requireAtMost(call, 4);
     work.parsePath(call, 3);
@@ -165,7 +169,10 @@ final class Inspection {
     reply(call);
   }
 
-  /** The start is clamped to the array; the stop is exclusive, and 0 means the end. */
+  /**
+   * Searches one array. The start index is clamped; the stop index is exclusive, and 0 means the
+   * end.
+   */
   private void indexOf(int array) {
     int size = document.size(array);
     int index = ArrayChanges.nearestIndex(start, size);

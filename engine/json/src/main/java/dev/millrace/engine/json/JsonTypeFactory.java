@@ -5,7 +5,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.value.ModuleType;
 
-/** Adds JSON documents to every keyspace. */
+/** Registers the JSON value type with every keyspace. */
 public final class JsonTypeFactory implements ModuleType.Factory {
   @Override
   public ModuleType create(int entryType, SlabAllocator memory, Keyspace keyspace) {

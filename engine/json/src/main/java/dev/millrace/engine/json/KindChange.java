@@ -6,8 +6,9 @@ import dev.millrace.engine.json.document.Kind;
 import java.util.function.IntConsumer;
 
 /**
- * A command that changes each match of one kind. A JSONPath gets an array with a null for each
- * match of another kind. A legacy path gets the last result, and an error if there is none.
+ * Runs a write command on every matched value of one JSON type. For a JSONPath, the reply is an
+ * array with a null for each match of another type. For a legacy path, the reply is the last
+ * result, or an error if there is none.
  *
  * <p>Owned by: executor thread.
  */
@@ -66,8 +67,8 @@ final class KindChange {
   }
 
   /**
-   * Detects a match of both an array and its elements, where valkey-json uses stale element
-   * pointers.
+   * Refuses a valkey-json write whose path matches both an array and its elements, because
+   * valkey-json uses stale element pointers in that case.
    */
   private void checkElementsOfMatches() {
     for (int i = 0; i < work.matches.count(); i++) {

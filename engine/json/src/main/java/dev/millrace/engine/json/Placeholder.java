@@ -3,9 +3,10 @@ package dev.millrace.engine.json;
 import dev.millrace.engine.json.text.Text;
 
 /**
- * Adds a member with {@code /} or {@code ~} in its name in every JSON module. valkey-json reads a
- * new name as a part of a JSON Pointer (RFC 6901), and an existing name literally. So these three
- * commands have one result, if the object has no member with the encoded name:
+ * A workaround for replicating a new object member whose name contains {@code /} or {@code ~}.
+ * valkey-json decodes a new name as a JSON Pointer token (RFC 6901), but reads an existing name
+ * literally. The three commands below use a temporary placeholder member to get the same result in
+ * both modules. They require that no member has the encoded name already.
  *
  * <pre>
  *                          RedisJSON       valkey-json
@@ -17,7 +18,9 @@ import dev.millrace.engine.json.text.Text;
  * <p>Stateless.
  */
 final class Placeholder {
-  /** Tells a server that does not know the dialect that either reading will do. */
+  /**
+   * The temporary member's value. It tells a replica that the name may be read in either dialect.
+   */
   static final String VALUE = "\"millrace:placeholder\"";
 
   private Placeholder() {}
@@ -31,7 +34,7 @@ final class Placeholder {
     return isEqual;
   }
 
-  /** Whether the name in {@code [from, to)} is what {@link #encode} makes of another name. */
+  /** Whether the name in {@code [from, to)} is the JSON Pointer encoding of a different name. */
   static boolean isEncoded(Text text, int from, int to) {
     for (int i = from; i < to; i++) {
       if (text.at(i) == '/'

@@ -14,8 +14,9 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 
 /**
- * Propagates a write in a form that means the same in every JSON module, and that costs a replica
- * about as much as the change or as the value around it, whichever is less.
+ * Rewrites a JSON write for replication, so that it has the same effect in every JSON module. It
+ * sends either the individual changes or the whole enclosing value, whichever is cheaper for a
+ * replica.
  *
  * <p>Owned by: executor thread.
  */
@@ -27,7 +28,9 @@ final class Propagation implements AutoCloseable {
     ENCLOSING_VALUE
   }
 
-  /** valkey-json misplaces a new member whose name has one of these. */
+  /**
+   * JSON Pointer's special characters. valkey-json misplaces a new member whose name contains one.
+   */
   static final String POINTER_SIGNS = "/~";
 
   private static final byte[] SET = Words.of("json.set");
@@ -37,15 +40,16 @@ final class Propagation implements AutoCloseable {
   private static final byte[] PEXPIREAT = Words.of("pexpireat");
   private static final byte[] ROOT = Words.of("$");
 
-  // A replica's work for one command, in bytes of a value: it rewrites a piece, after passing a row
-  // for each piece before it.
+  // Estimate a replica's cost per command, in equivalent value bytes. There is a fixed cost to
+  // rewrite one piece of the document, and a size-dependent cost to find that piece.
   private static final int COMMAND_BYTES = 512;
   private static final int DOCUMENT_BYTES_PER_BYTE = 8192;
 
-  /** A value of this size is as cheap to replace as to change. */
+  /** Up to this size, replacing a whole value is as cheap as editing it. */
   private static final int SMALL_BYTES = 4096;
 
-  // Where the path of a change ends, and the path of its placeholder, which follows it or is empty.
+  // Columns of pathEnds: the end of a change's path, and the end of the optional Placeholder path
+  // after it.
   private static final int PATH_END = 0;
   private static final int PLACEHOLDER_END = 1;
 
@@ -53,7 +57,9 @@ final class Propagation implements AutoCloseable {
   private final Changes changes;
   private final Matches matches;
 
-  /** Has no budget, because nothing may fail once the document has changed. */
+  /**
+   * A document reader with no work limit, because nothing may fail once the document has changed.
+   */
   private final Document document = new Document(new Budget());
 
   private final Text paths = new Text();
@@ -70,7 +76,10 @@ final class Propagation implements AutoCloseable {
     this.matches = work.matches;
   }
 
-  /** Chooses the form, and writes its paths while the document is unchanged. */
+  /**
+   * Chooses how to replicate the write and builds the paths for it. Must run before the edits are
+   * applied.
+   */
   void prepare(Call call, long entry) {
     boolean isPortable = work.dialect.isPortable() && work.path.isPortable();
     form = Form.AS_IT_CAME;
@@ -101,7 +110,10 @@ final class Propagation implements AutoCloseable {
     return document.end(matches.valueOf(node)) - matches.valueOf(node) + growth;
   }
 
-  /** Writes the path of the innermost node around this one that every module can address. */
+  /**
+   * Writes the path of the node, or of its nearest ancestor whose path needs no escapes. Returns
+   * the node used.
+   */
   private int writeSafePath(int node) {
     for (writeOnlyPath(node); hasEscapes(); writeOnlyPath(node)) {
       node = matches.parentOf(node);
@@ -114,7 +126,9 @@ final class Propagation implements AutoCloseable {
     matches.appendPathOf(node, document, paths);
   }
 
-  /** The modules and their versions agree on no escape in a path. */
+  /**
+   * Whether any path has a backslash escape. JSON modules and versions interpret those differently.
+   */
   private boolean hasEscapes() {
     return paths.hasAnyOf("\\", 0, paths.length());
   }
@@ -129,11 +143,14 @@ final class Propagation implements AutoCloseable {
     return (int) (Strings.end(text + changes.from(change), text + changes.to(change)) - text);
   }
 
-  /** Writes the path of a new member's {@link Placeholder}; false if a member may be in its way. */
+  /**
+   * Writes the path of a new member's {@link Placeholder}. Returns false if that name may already
+   * be in use.
+   */
   private boolean writePlaceholderPath(int change) {
     int from = changes.from(change);
     if (changes.count() > 1 && Placeholder.isEncoded(work.values, from, nameEnd(change))) {
-      // This member may have the name of another change's placeholder.
+      // This member's name could collide with the temporary Placeholder member of another change.
       return false;
     }
     encodedName.truncate(0);
@@ -145,7 +162,10 @@ final class Propagation implements AutoCloseable {
         == Document.NONE;
   }
 
-  /** Writes the paths of each change; false if the enclosing value is cheaper, or is needed. */
+  /**
+   * Writes the path of each change. Returns false if the whole enclosing value should be replicated
+   * instead.
+   */
   private boolean writePaths(Call call) {
     long each = COMMAND_BYTES + (long) call.length(1) + document.length() / DOCUMENT_BYTES_PER_BYTE;
     long room = newLength(enclosing) + SMALL_BYTES - (changes.count() - 1) * each;
@@ -168,9 +188,9 @@ final class Propagation implements AutoCloseable {
         room -= 2 * each;
       }
       pathEnds.set(i, PLACEHOLDER_END, paths.length());
-      // New members go first, so that no root is empty in between. The rest go from the end of the
-      // document to its start, which keeps the remaining indexes valid. A deletion follows other
-      // changes of its value.
+      // Add new members first, so that the root is never temporarily empty. Order the other changes
+      // from the end of the document backwards, so that array indexes stay valid. For the same
+      // value, a deletion comes last.
       int rank =
           -2 * matches.valueOf(changes.node(i)) + (changes.action(i) == Action.DELETE ? 1 : 0);
       order.add(adds ? Integer.MIN_VALUE : rank, i);
@@ -179,7 +199,10 @@ final class Propagation implements AutoCloseable {
     return true;
   }
 
-  /** Propagates what was prepared, given the changed document and the indexes of two arguments. */
+  /**
+   * Propagates the write as planned by {@link #prepare}. {@code key} and {@code path} are argument
+   * indexes.
+   */
   void emit(Call call, long entry, int key, int path) {
     switch (form) {
       case AS_IT_CAME -> asItCame(call, key);
@@ -204,7 +227,7 @@ final class Propagation implements AutoCloseable {
     }
   }
 
-  /** Propagates that a key now holds the command's value. */
+  /** Propagates a write that creates or replaces a whole document. */
   void emitDocument(Call call, long entry, int key, boolean hadExpiry) {
     if (call.isReplayed() || work.dialect.isPortable()) {
       asItCame(call, key);
@@ -216,7 +239,10 @@ final class Propagation implements AutoCloseable {
     setRoot(call, key, Entry.expireAt(entry), work.values.address(), work.values.length());
   }
 
-  /** A triplet of JSON.MSET becomes a JSON.SET; any other command is propagated by default. */
+  /**
+   * Propagates each key-path-value triplet of JSON.MSET as a JSON.SET. Other commands are
+   * propagated unchanged.
+   */
   private static void asItCame(Call call, int key) {
     if (Storing.isMany(call)) {
       copyArguments(call, key + 1, key + 3, begin(call, SET, key, 4));
@@ -249,7 +275,10 @@ final class Propagation implements AutoCloseable {
     }
   }
 
-  /** Modules differ on whether a new root keeps the TTL, so the key has none meanwhile. */
+  /**
+   * Propagates a root replacement. The TTL is removed and then restored, because JSON modules
+   * differ on whether replacing the root keeps it.
+   */
   private static void setRoot(Call call, int key, long expireAt, long text, int bytes) {
     if (expireAt != Database.NO_EXPIRY) {
       begin(call, PERSIST, key, 2);

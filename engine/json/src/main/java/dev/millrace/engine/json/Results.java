@@ -11,21 +11,24 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.protocol.ReplyWriter;
 
 /**
- * A command's result for each match, as JSON text, and the ways to reply with them. A result
- * without text is a null reply: the match has the wrong kind.
+ * Collects a command's result for each path match as JSON text, and converts the results to RESP.
+ * An empty result means that the match had the wrong type, and becomes a null reply.
  *
  * <p>Owned by: executor thread.
  */
 final class Results implements AutoCloseable {
   /** How a JSON value becomes a reply. */
   enum Form {
-    /** A bulk string with its text. */
+    /** A bulk string that contains the JSON text. */
     TEXT,
-    /** RESP's own types, at every depth. */
+    /** Native RESP types at every nesting level. */
     EXPANDED,
-    /** RESP's own types, with the containers inside a container as text. */
+    /** Native RESP types at the top level; nested arrays and objects stay JSON text. */
     EXPANDED_ONCE,
-    /** As JSON.RESP: a container is an array that begins with its bracket. */
+    /**
+     * The JSON.RESP format: each array or object is a RESP array whose first item is the opening
+     * bracket.
+     */
     BRACKETED
   }
 
@@ -41,7 +44,7 @@ final class Results implements AutoCloseable {
     this.numbers = numbers;
   }
 
-  /** Ends a result. */
+  /** Records the text appended since the previous call as one result. */
   void add() {
     ends.set(ends.add(), 0, text.length());
   }
@@ -86,7 +89,7 @@ final class Results implements AutoCloseable {
     }
   }
 
-  /** Returns the position after the value. */
+  /** Writes one JSON value to the reply, and returns the position after the value. */
   private int value(ReplyWriter reply, int value, Form form) {
     Kind kind = view.kind(value);
     if (kind.isContainer() && form != Form.TEXT) {

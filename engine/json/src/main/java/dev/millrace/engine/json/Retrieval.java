@@ -115,7 +115,7 @@ final class Retrieval {
     return i;
   }
 
-  /** Appends the first match, or an array of all. */
+  /** Appends the first match, or a JSON array of all matches. */
   private void appendMatches(boolean onlyFirst) {
     int count = work.search();
     if (onlyFirst) {
@@ -166,7 +166,7 @@ final class Retrieval {
     return false;
   }
 
-  /** An array for each path, with its matches in RESP3's types. */
+  /** Replies with one array per path, containing that path's matches as native RESP3 types. */
   private void replyExpanded(Call call) {
     int[] counts = new int[Math.max(1, pathCount)];
     for (int i = 0, path = nextPath(call, 2);
@@ -230,7 +230,10 @@ final class Retrieval {
     }
   }
 
-  /** A key without a document, and a legacy path without a match, give null. */
+  /**
+   * JSON.MGET. Replies with null for a key that holds no JSON document, or if a legacy path has no
+   * match.
+   */
   void getMany(Call call) {
     work.parsePath(call, call.argc() - 1);
     for (int key = 1; key < call.argc() - 1; key++) {

@@ -14,7 +14,10 @@ import dev.millrace.engine.memory.Decimal;
  * <p>Owned by: executor thread.
  */
 final class ScalarChanges {
-  /** Two integers give an integer, and anything else a double. */
+  /**
+   * An arithmetic operation. The result is an integer if both operands are integers, otherwise a
+   * double.
+   */
   enum Operation {
     ADD,
     MULTIPLY,
@@ -44,7 +47,9 @@ final class ScalarChanges {
 
   private static final String ARITHMETIC = "the type or precision of this result";
 
-  /** valkey-json writes a whole sum without a point or an exponent below this. */
+  /**
+   * Below this magnitude, valkey-json formats an integral sum without a decimal point or exponent.
+   */
   private static final double PLAIN_SUM_LIMIT = 1e17;
 
   private final Workspace work;
@@ -116,7 +121,10 @@ final class ScalarChanges {
     results.append(values, from, values.length());
   }
 
-  /** Returns false if valkey-json would differ: it uses doubles for products and on overflow. */
+  /**
+   * Appends the exact integer result. Returns false if double arithmetic is needed to match
+   * valkey-json, which uses doubles for products and on overflow.
+   */
   private boolean appendExact(Operation operation, long left, long right) {
     try {
       long result = operation.exact(left, right);

@@ -7,8 +7,9 @@ import dev.millrace.engine.json.document.JsonType;
 import dev.millrace.engine.keyspace.SkippedData;
 
 /**
- * With {@code skip-unsupported-types}, leaves out a document to which a master or an AOF gives a
- * value that this server cannot represent, and the later writes to it.
+ * Implements {@code skip-unsupported-types} for JSON. If a write from a master or an AOF has a
+ * value that this server cannot represent, the document is dropped. Later writes to that document
+ * are skipped.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,7 +22,7 @@ final class SkippedDocuments {
     this.type = type;
   }
 
-  /** Notes that this error is about a value, and returns it. */
+  /** Records that the command failed because of an unsupported value, and returns the error. */
   CommandError ofValue(CommandError error) {
     isValueRefused = true;
     return error;
@@ -31,7 +32,10 @@ final class SkippedDocuments {
     isValueRefused = false;
   }
 
-  /** Whether the directive covers this error of a write to the key at that argument. */
+  /**
+   * Whether {@code skip-unsupported-types} allows skipping this failed write. {@code key} is an
+   * argument index.
+   */
   boolean covers(Call call, int key, CommandError error) {
     return call.isReplayed()
         && call.command().isWrite()
@@ -43,7 +47,7 @@ final class SkippedDocuments {
                     .exists(call.address(key), call.length(key), call.keyHash(key))));
   }
 
-  /** Counts a write that the directive {@link #covers}, and deletes its document. */
+  /** Counts a skipped write, and deletes the document if the write had an unsupported value. */
   void skip(Call call, int key) {
     if (isValueRefused) {
       call.database().delete(call.address(key), call.length(key), call.keyHash(key));
@@ -58,7 +62,10 @@ final class SkippedDocuments {
             call.length(key));
   }
 
-  /** Names the directive in an error that it would have covered. */
+  /**
+   * Adds a hint about {@code skip-unsupported-types} to an error that the directive would have
+   * avoided.
+   */
   CommandError withHint(Call call, CommandError error) {
     return isValueRefused && call.isReplayed()
         ? new CommandError(error.reply() + "; " + SkippedData.HINT)

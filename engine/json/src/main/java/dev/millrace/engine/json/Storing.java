@@ -80,7 +80,10 @@ final class Storing {
     store(call, entry, plan(entry, condition), "json.set");
   }
 
-  /** For FPHA and JSON.MSET, which no later release propagates. */
+  /**
+   * Whether a replayed command was written by release 0.2.0. Valid only for FPHA and JSON.MSET,
+   * which later releases never propagate.
+   */
   private static boolean isOfRelease020(Call call) {
     return call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
   }
@@ -103,7 +106,10 @@ final class Storing {
     }
   }
 
-  /** Parses the path and the value after a key, and returns the key's document or 0. */
+  /**
+   * Parses the path and value arguments that follow a key. Returns the key's entry, or 0 if it is
+   * missing.
+   */
   private long read(Call call, int key) {
     work.parsePath(call, key + 1);
     work.parseValue(call, key + 2);
@@ -126,8 +132,8 @@ final class Storing {
     work.open(entry);
     boolean isPresent = work.searchTo(ValkeySearch.Purpose.SET) > 0;
     if (!work.path.isDefinite()) {
-      // valkey-json adds the last name wherever it is missing, and propagates a write without a
-      // match.
+      // valkey-json differs here: it adds the path's final member wherever that is missing, and it
+      // propagates a write even if nothing matched.
       work.dialect.notPortable();
       JsonDialect dialect = work.dialect.current();
       if (dialect == JsonDialect.VALKEY || (dialect == JsonDialect.UNKNOWN && !isPresent)) {
@@ -170,12 +176,13 @@ final class Storing {
     takeLastName();
     checkNewName(valueEnd);
     if (work.changes.count() == 1) {
-      // valkey-json swaps the value with a single match, and so gives new members the old one.
+      // With exactly one existing match, valkey-json swaps the old and new values, so added members
+      // get the old value.
       work.document.copy(sorted.position(missing), values);
     } else {
       values.append(values, 0, valueEnd);
     }
-    // A union of indexes can name an object twice.
+    // Deduplicate the parent objects, because a union of indexes can select an object twice.
     sorted.clear();
     for (int i = 0; i < work.matches.count(); i++) {
       if (work.matches.value(i) == Document.NONE) {
@@ -198,7 +205,7 @@ final class Storing {
     work.set(work.matches.node(match), 0, work.values.length());
   }
 
-  /** Only the last name of a path can be new. */
+  /** Plans to add the member named by the path's last segment. Missing parents are not created. */
   private Plan planNewMember() {
     if (!work.path.isDefinite()) {
       throw NOT_DEFINITE;
@@ -213,7 +220,10 @@ final class Storing {
     return work.matches.count() > 0 && work.document.kind(work.matches.value(0)) == Kind.OBJECT;
   }
 
-  /** Adds the value, under the name that follows it, to the matched object. */
+  /**
+   * Plans to add a member to the matched object. The values buffer holds the value, followed by the
+   * name.
+   */
   private Plan planMember(int valueEnd) {
     Text values = work.values;
     work.requireRoomAt(work.matches.depth(0) + 1);
@@ -225,7 +235,9 @@ final class Storing {
     return Plan.EDITS;
   }
 
-  /** Moves the path's last name to the values, after a comma. */
+  /**
+   * Removes the path's final member name, and appends a comma and that name to the values buffer.
+   */
   private void takeLastName() {
     work.values.append(',');
     if (!work.path.takeLastName(work.values)) {
@@ -234,8 +246,9 @@ final class Storing {
   }
 
   /**
-   * Renames a {@link Placeholder} as valkey-json does, in the dialects that would refuse to add the
-   * real name; false if the new member stays as it is.
+   * Decodes the name of a {@link Placeholder} member as valkey-json does. Applies only to the
+   * Valkey and unknown dialects, which refuse to add the decoded name directly. Returns false if
+   * the name is unchanged.
    */
   private boolean decodePlaceholder(int valueEnd) {
     Text values = work.values;
@@ -268,7 +281,8 @@ final class Storing {
     if (apply(call, entry, 1, plan, event)) {
       call.reply().ok();
     } else if (call.isReplayed()) {
-      // No module propagates a write that got a null reply.
+      // This write must have succeeded on the master, because no JSON module propagates one that
+      // replied null.
       throw NOT_STORED;
     } else {
       call.reply().nullBulk();
@@ -317,8 +331,9 @@ final class Storing {
   }
 
   /**
-   * Resolves all triplets against the unchanged documents, then applies them in order. A triplet
-   * invalidated by an earlier one on the same key is skipped, and the reply is then null.
+   * JSON.MSET. Resolves every key-path-value triplet against the unchanged documents, then applies
+   * the triplets in order. If an earlier triplet invalidates a later one, the later one is skipped
+   * and the reply is null.
    */
   void setMany(Call call) {
     if (call.argc() % 3 != 1) {
@@ -329,7 +344,7 @@ final class Storing {
       work.clear();
       checkOne(call, key);
     }
-    // The second pass repeats the work of the first, so it needs a fresh budget.
+    // Reset the work budget, because the second pass repeats the work of the first.
     work.beginBudget(call);
     boolean isComplete = true;
     for (int key = 1; key < call.argc(); key += 3) {
@@ -355,8 +370,8 @@ final class Storing {
       if (plan == Plan.EDITS) {
         work.type.lengthAfter(entry, work.edits);
       }
-      // valkey-json resolves each path in turn, and so did release 0.2.0 in the streams that it
-      // stored.
+      // Save the matches now, except for writes from valkey-json or release 0.2.0. Those resolve
+      // each path only after applying the preceding triplets.
       if (hasPath && !isOfRelease020(call) && work.dialect.current() != JsonDialect.VALKEY) {
         boolean adds = work.changes.count() > 0 && work.changes.action(0) == Changes.Action.ADD;
         work.triplets.save(call, key, adds || plan == Plan.NOTHING);
@@ -368,7 +383,7 @@ final class Storing {
     }
   }
 
-  /** Plans a triplet whose document an earlier one may have changed. */
+  /** Plans one JSON.MSET triplet whose document may have been changed by an earlier triplet. */
   private Plan planResolved(Call call, long entry, int key) {
     if (work.dialect.current() != JsonDialect.UNKNOWN) {
       return planSaved(entry, key);
@@ -389,7 +404,10 @@ final class Storing {
     return plan;
   }
 
-  /** As in RedisJSON, a replacement never adds a member, and an addition never replaces one. */
+  /**
+   * Plans a JSON.MSET triplet from its saved matches. As in RedisJSON, a planned replacement never
+   * adds a member, and a planned addition never overwrites one.
+   */
   private Plan planSaved(long entry, int key) {
     work.dialect.notPortable();
     work.open(entry);

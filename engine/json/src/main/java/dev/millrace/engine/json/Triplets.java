@@ -6,8 +6,8 @@ import dev.millrace.engine.json.path.SavedMatches;
 import dev.millrace.engine.json.text.Rows;
 
 /**
- * What the paths of a JSON.MSET selected before its first change. A triplet is named by the index
- * of its key argument.
+ * Stores what each JSON.MSET path matched before the command changed anything. A key-path-value
+ * triplet is identified by the index of its key argument.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,9 +32,9 @@ final class Triplets implements AutoCloseable {
   }
 
   /**
-   * Saves the current matches if an earlier triplet may have the same key.
+   * Saves a triplet's path matches if an earlier triplet may change the same key.
    *
-   * @param adds whether they are the parent of a new member
+   * @param adds whether the match is an object that gets a new member
    */
   void save(Call call, int key, boolean adds) {
     if (keys.index(keys.rankOf(Long.hashCode(call.keyHash(key)))) < key) {

@@ -4,11 +4,11 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import java.nio.charset.StandardCharsets;
 
-/** Keywords of the JSON commands. */
+/** Keyword and arity helpers for the JSON commands. */
 final class Words {
   private Words() {}
 
-  /** A keyword in lower case, as {@link Call#is} takes it. */
+  /** Converts a lowercase keyword to the bytes that {@link Call#is} expects. */
   static byte[] of(String word) {
     return word.getBytes(StandardCharsets.US_ASCII);
   }

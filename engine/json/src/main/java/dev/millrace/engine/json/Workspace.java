@@ -53,7 +53,10 @@ final class Workspace implements AutoCloseable {
   final Triplets triplets = new Triplets(new SavedMatches(document, matches));
   final SkippedDocuments skipped;
 
-  /** The matches of a write by position, or the paths of JSON.GET by hash. */
+  /**
+   * A reusable sort buffer. Writes sort their matches by position; JSON.GET sorts its paths by
+   * hash.
+   */
   final Order sorted = new Order();
 
   /** A temporary buffer, valid within one step of a command. */
@@ -69,7 +72,10 @@ final class Workspace implements AutoCloseable {
     this.skipped = new SkippedDocuments(type);
   }
 
-  /** Runs a handler within the budget, and frees its large buffers afterwards. */
+  /**
+   * Wraps a command handler to enforce the per-command work limit and free large buffers
+   * afterwards.
+   */
   CommandHandler around(CommandHandler handler) {
     return call -> {
       beginDialect(call);
@@ -77,7 +83,7 @@ final class Workspace implements AutoCloseable {
       try {
         handler.run(call);
       } catch (CommandError error) {
-        // JSON.MSET has already made this check for each of its keys.
+        // JSON.MSET has already applied skip-unsupported-types to each of its keys.
         if (Storing.isMany(call) || !skipped.covers(call, 1, error)) {
           throw skipped.withHint(call, error);
         }
@@ -119,7 +125,7 @@ final class Workspace implements AutoCloseable {
     comparisons.clear();
   }
 
-  /** The document of a key argument, or 0. */
+  /** Returns the entry of the JSON document at a key argument, or 0 if the key does not exist. */
   long find(Call call, int key) {
     return checked(call.database().find(call.address(key), call.length(key), call.keyHash(key)));
   }
@@ -136,7 +142,7 @@ final class Workspace implements AutoCloseable {
     return entry;
   }
 
-  /** Parses a path argument; the default if the command ends before it. */
+  /** Parses a path argument, or uses the default path if the argument is omitted. */
   void parsePath(Call call, int argument) {
     if (argument < call.argc()) {
       path.parse(call.address(argument), call.length(argument));
@@ -162,7 +168,7 @@ final class Workspace implements AutoCloseable {
     }
   }
 
-  /** Opens a document and extends the budget by its size. */
+  /** Opens a document and raises the command's work limit in proportion to the document's size. */
   void open(long entry) {
     document.open(entry);
     budget.allowFor(document.length());

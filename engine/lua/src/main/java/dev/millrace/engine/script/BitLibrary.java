@@ -3,13 +3,16 @@ package dev.millrace.engine.script;
 import java.util.function.IntBinaryOperator;
 
 /**
- * {@code bit}: operations on 32-bit integers with the behaviour of the Lua BitOp library. Numbers
- * are taken modulo 2^32, rounded to the nearest (ties to even), results are signed.
+ * The {@code bit} library: 32-bit integer operations compatible with Lua BitOp. Arguments are
+ * rounded to the nearest integer (ties to even) and taken modulo 2^32. Results are signed.
  *
  * <p>Any thread.
  */
 final class BitLibrary {
-  /** Adding it leaves the integer's low 32 bits at the end of the mantissa. */
+  /**
+   * 2^52 + 2^51. Adding this to a double rounds it to an integer, held in the mantissa's low 32
+   * bits.
+   */
   private static final double ROUNDING = 6755399441055744.0;
 
   private BitLibrary() {}

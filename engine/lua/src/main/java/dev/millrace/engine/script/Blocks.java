@@ -6,10 +6,10 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.invoke.MethodHandle;
 
 /**
- * The C library's allocator, with lists of freed small blocks in front of it. Lua's collector frees
- * thousands at once, which is more than the C library caches.
+ * Wraps the libc allocator with free lists for small blocks. Lua's garbage collector frees
+ * thousands of blocks at once, which is more than libc caches.
  *
- * <p>Owned by: the thread that runs the state.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 final class Blocks {
   private static final MethodHandle REALLOC =
@@ -17,13 +17,18 @@ final class Blocks {
   private static final MethodHandle FREE =
       LuaLibrary.systemHandle("free", FunctionDescriptor.ofVoid(JAVA_LONG));
 
-  /** Small sizes are 8, 24, 40 and so on, which glibc fills without waste. */
+  /**
+   * The spacing of the size classes: 8, 24, 40 bytes and so on, which glibc allocates without
+   * padding.
+   */
   private static final int SIZE_STEP = 16;
 
   private static final int SIZES = 41;
   private static final long SPARE_BYTES_MAX = 2 << 20;
 
-  /** By size. Each spare block begins with the address of the next. */
+  /**
+   * The head of each size class's free list. Each free block starts with the address of the next.
+   */
   private final long[] spares = new long[SIZES];
 
   private long spareBytes;
@@ -36,7 +41,10 @@ final class Blocks {
     return sizeClass * SIZE_STEP + Long.BYTES;
   }
 
-  /** As {@code realloc}: a block of 0 is a new one, and a result of 0 is a failure. */
+  /**
+   * Works like {@code realloc}: allocates a new block if the address is 0, and returns 0 on
+   * failure.
+   */
   long resize(long block, long bytes) throws Throwable {
     long size = sizeClass(bytes);
     if (size >= SIZES) {
@@ -51,7 +59,7 @@ final class Blocks {
     return spare;
   }
 
-  /** Frees a block that was last resized to so many bytes. */
+  /** Frees a block, given the size last passed to {@link #resize}. */
   void free(long block, long bytes) throws Throwable {
     long size = sizeClass(bytes);
     if (size >= SIZES || spareBytes >= SPARE_BYTES_MAX) {
@@ -63,7 +71,7 @@ final class Blocks {
     spareBytes += capacity(size);
   }
 
-  /** Returns the spare blocks to the C library. */
+  /** Returns all blocks on the free lists to libc. */
   void release() {
     try {
       for (int size = 0; size < SIZES; size++) {

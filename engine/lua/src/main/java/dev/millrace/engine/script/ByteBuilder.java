@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A growable byte buffer, reused by one library.
+ * A growable byte buffer that a Lua library reuses between calls.
  *
- * <p>Owned by: the thread that runs the state.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 final class ByteBuilder {
   private static final int BYTES_KEPT = 1 << 20;
@@ -15,7 +15,7 @@ final class ByteBuilder {
   private byte[] bytes = new byte[256];
   private int length;
 
-  /** Creates a buffer that is subject to the state's memory limit. */
+  /** Creates a buffer that is subject to the Lua state's memory limit. */
   ByteBuilder(LuaState state) {
     this.state = state;
   }

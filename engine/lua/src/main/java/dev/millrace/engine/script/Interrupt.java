@@ -3,7 +3,7 @@ package dev.millrace.engine.script;
 /**
  * Polled periodically to decide whether to abort the running script.
  *
- * <p>Runs on: the thread that runs the state, during the script.
+ * <p>Runs on: the thread that runs the Lua state, during the script.
  */
 @FunctionalInterface
 public interface Interrupt {

@@ -3,10 +3,10 @@ package dev.millrace.engine.script;
 import java.util.List;
 
 /**
- * {@code cjson}: JSON to Lua values and back, with the settings, limits and messages of lua-cjson
- * 2.1. The settings hold for all scripts, as they do in Redis.
+ * The {@code cjson} library: converts between JSON and Lua values, with the settings, limits and
+ * messages of lua-cjson 2.1. As in Redis, all scripts share the settings.
  *
- * <p>Owned by: the thread that runs the state.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 final class JsonLibrary {
   private static final List<String> OFF_ON = List.of("off", "on");

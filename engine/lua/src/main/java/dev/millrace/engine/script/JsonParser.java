@@ -3,11 +3,11 @@ package dev.millrace.engine.script;
 import java.util.Arrays;
 
 /**
- * Parses one JSON text onto the Lua stack. Like lua-cjson, it accepts a superset of JSON:
- * hexadecimal numbers, infinities, leading zeros and a plus sign (unless disabled), and control
- * characters inside strings. A zero byte ends the text.
+ * Parses one JSON text onto the Lua stack. Like lua-cjson, it accepts control characters inside
+ * strings. Unless disabled, it also accepts hexadecimal numbers, infinities, leading zeros and a
+ * plus sign. A zero byte ends the text.
  *
- * <p>Owned by: the thread that runs the state.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 final class JsonParser {
   private enum Token {
@@ -54,7 +54,7 @@ final class JsonParser {
     this.lenientNumbers = lenientNumbers;
   }
 
-  /** Pushes the value. */
+  /** Parses the JSON text and pushes the resulting value onto the Lua stack. */
   void parse(long lua) {
     value(lua, next());
     Token after = next();

@@ -11,10 +11,10 @@ import java.lang.invoke.MethodHandle;
  * One-to-one bindings of the Lua C API functions that Millrace uses; pointers are raw addresses.
  * See chapter 3 of the Lua 5.1 reference manual.
  *
- * <p>Some raise Lua errors when misused (a nil key, unreserved stack space). Such an error would
- * longjmp across Java frames and crash the process, so callers must validate first.
+ * <p>Some functions raise Lua errors when misused (a nil key, unreserved stack space). Such an
+ * error would longjmp across Java frames and crash the process, so callers must validate first.
  *
- * <p>Owned by: the thread that runs the state.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 public final class LuaApi {
   public static final int REGISTRY = -10000;
@@ -140,7 +140,7 @@ public final class LuaApi {
   private LuaApi() {}
 
   private static IllegalStateException failed(Throwable impossible) {
-    // A handle declares Throwable; C raises no Java exception.
+    // Unreachable: MethodHandle calls declare Throwable, but C code throws no Java exceptions.
     return new IllegalStateException(impossible);
   }
 

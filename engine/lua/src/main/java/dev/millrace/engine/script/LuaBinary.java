@@ -85,7 +85,7 @@ final class LuaBinary {
     }
   }
 
-  /** Bound lazily, because not every OS has these calls. */
+  /** Holds system calls that are bound lazily, because not every OS has them. */
   private static final class Calls {
     static final SystemCall MEMFD_CREATE = SystemCall.returningInt("memfd_create");
     static final SystemCall CLOSE = SystemCall.returningInt("close");

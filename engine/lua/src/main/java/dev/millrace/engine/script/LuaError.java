@@ -1,8 +1,8 @@
 package dev.millrace.engine.script;
 
 /**
- * An error to be raised in Lua once the Java frames have returned; see {@link LuaState}. An
- * ordinary outcome, so it carries no stack trace.
+ * An error to raise in Lua once the Java frames have returned; see {@link LuaState}. Script errors
+ * are expected, so this exception has no stack trace.
  */
 public final class LuaError extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -19,7 +19,7 @@ public final class LuaError extends RuntimeException {
     REPLIED,
     /** A bad-argument message, as from {@code luaL_argerror}. */
     ARGUMENT,
-    /** The error that a C function raises when called with the same arguments. */
+    /** The error is raised by calling the original C function with the same arguments. */
     NATIVE
   }
 
@@ -42,7 +42,7 @@ public final class LuaError extends RuntimeException {
     return new LuaError(Kind.PLAIN, text, 0);
   }
 
-  /** A table whose field {@code err} holds the text. */
+  /** Creates an error that Lua receives as a table, with the text in its {@code err} field. */
   public static LuaError table(String text) {
     return new LuaError(Kind.TABLE, text, 0);
   }
@@ -52,13 +52,14 @@ public final class LuaError extends RuntimeException {
     return new LuaError(Kind.REPLIED, text, 0);
   }
 
-  /** Says that argument {@code index} is wrong, and why. */
+  /** Creates a bad-argument error for the argument at {@code index}. */
   public static LuaError argument(int index, String why) {
     return new LuaError(Kind.ARGUMENT, why, index);
   }
 
   /**
-   * Leaves the error to a C function, which is called with the same arguments and must raise one.
+   * Delegates the error to a C function. That function is called with the same arguments and must
+   * fail.
    */
   static LuaError raisedBy(long function) {
     return new LuaError(Kind.NATIVE, "", function);
@@ -68,7 +69,7 @@ public final class LuaError extends RuntimeException {
     return kind;
   }
 
-  /** The index of an argument, or the address of a C function. */
+  /** The argument index for an ARGUMENT error, or the C function's address for a NATIVE error. */
   long detail() {
     return detail;
   }

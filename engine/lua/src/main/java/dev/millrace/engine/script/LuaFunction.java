@@ -1,11 +1,10 @@
 package dev.millrace.engine.script;
 
 /**
- * A function that Lua calls. Its arguments are the whole stack, from index 1 on; its results are
- * what it leaves on top.
+ * A Java function that Lua can call. It reads its arguments from the Lua stack, starting at index
+ * 1, and pushes its results. If it throws, it must leave the arguments on the stack.
  *
- * <p>Runs on: the thread that runs the state. It must leave the stack's arguments in place when it
- * throws.
+ * <p>Runs on: the thread that runs the Lua state.
  */
 @FunctionalInterface
 public interface LuaFunction {

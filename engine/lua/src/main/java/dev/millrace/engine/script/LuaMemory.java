@@ -11,17 +11,17 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The allocator of one Lua state: the system allocator with accounting and a limit (L7). A script
- * that exceeds the limit gets "not enough memory" from Lua.
+ * The allocator of one Lua state: the system allocator with accounting and a memory limit (law L7).
+ * A script that exceeds the limit gets "not enough memory" from Lua.
  *
  * <p>The limit is off while Lua calls into Java, because the error would longjmp across Java
- * frames. The Java code must bound its own allocations.
+ * frames. The Java code must limit its own allocations.
  *
- * <p>Each coroutine stack gets a trailing margin. Lua 5.1 reserves too little stack when a function
- * with many parameters and {@code ...} is called with few arguments, and the overflow lands in the
- * margin. Stacks are recognized by their fixed initial size.
+ * <p>Each coroutine stack is padded, to absorb an overflow in Lua 5.1. Lua reserves too little
+ * stack when a vararg function with many parameters gets few arguments. Stacks are recognized by
+ * their fixed initial size.
  *
- * <p>Owned by: the thread that runs the state.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 final class LuaMemory {
   private static final FunctionDescriptor TYPE =
@@ -29,13 +29,18 @@ final class LuaMemory {
 
   private static final int VALUE_BYTES = 16;
 
-  /** 45 values: {@code BASIC_STACK_SIZE} and {@code EXTRA_STACK} of Lua 5.1. */
+  /** The initial size of a Lua 5.1 stack: {@code BASIC_STACK_SIZE + EXTRA_STACK} = 45 values. */
   private static final int FIRST_STACK_BYTES = 45 * VALUE_BYTES;
 
-  /** Twice the maximum number of function parameters. */
+  /**
+   * Padding after each Lua stack to absorb overflows: room for twice Lua's limit of 200 parameters.
+   */
   static final int STACK_MARGIN_BYTES = 2 * 200 * VALUE_BYTES;
 
-  /** The first and usually only stack, kept outside the set to avoid boxing. */
+  /**
+   * The address of the first, usually only, Lua stack. It is not in {@link #otherStacks}, to avoid
+   * boxing.
+   */
   private long oneStack;
 
   private final Set<Long> otherStacks = new HashSet<>();
@@ -48,7 +53,7 @@ final class LuaMemory {
     this.bytesMax = bytesMax;
   }
 
-  /** The address of this allocator as Lua calls it. */
+  /** Returns a C function pointer through which Lua calls this allocator. */
   long address(Arena arena) {
     try {
       MethodHandle target =
@@ -68,17 +73,17 @@ final class LuaMemory {
     return usedBytes;
   }
 
-  /** Called after the state is closed. */
+  /** Frees the cached blocks. Called after the Lua state is closed. */
   void close() {
     blocks.release();
   }
 
-  /** The bytes that remain below the limit. */
+  /** The number of bytes left before the memory limit is reached. */
   long room() {
     return bytesMax - usedBytes;
   }
 
-  /** Turns the limit off or on, and returns the previous setting. */
+  /** Disables (true) or enables (false) the memory limit, and returns the previous setting. */
   boolean unbounded(boolean value) {
     boolean before = unbounded;
     unbounded = value;

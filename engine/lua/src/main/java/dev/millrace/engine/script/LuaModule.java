@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A table of functions and constants to be offered to scripts.
+ * A table of functions and constants that is exposed to scripts.
  *
- * <p>Belongs to one state, and does not change once it is given to a {@link Sandbox}.
+ * <p>It belongs to one Lua state, and does not change once it is given to a {@link Sandbox}.
  */
 public final class LuaModule {
   private final String name;
@@ -21,7 +21,7 @@ public final class LuaModule {
     this.name = name;
   }
 
-  /** The global variable that holds it. */
+  /** The name of the Lua global that holds this module. */
   public String name() {
     return name;
   }

@@ -17,15 +17,17 @@ import org.slf4j.LoggerFactory;
 /**
  * One Lua state, with support for functions written in Java.
  *
- * <p>A Lua error is a {@code longjmp} to the innermost protected call and must not cross a Java
+ * <p>A Lua error is a {@code longjmp} to the innermost protected call, and must not cross a Java
  * frame. So a Java function returns the error as its result and installs {@code lua_error} as the
  * return hook. Lua calls the hook with the function's frame still in place and the result on top of
  * the stack. The error is thus raised from C, with the same position and names as for a C function.
- * The catcher resets the hook, which is why {@code pcall}, {@code xpcall} and {@code load} are
- * reimplemented. A coroutine that dies of an error needs no reset, because hooks are per coroutine.
  *
- * <p>A script is aborted in the same way, by installing {@code luaL_error} as the line hook. It
- * reads the hook's event record, which starts with the event number, as its message.
+ * <p>Code that catches the error must reset the hook, so {@code pcall}, {@code xpcall} and {@code
+ * load} are reimplemented. A coroutine that dies of an error needs no reset, because hooks are per
+ * coroutine.
+ *
+ * <p>A script is aborted in a similar way, by installing {@code luaL_error} as the line hook. That
+ * function reads the hook's event record as its message, so the raw message is the event number.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -38,7 +40,9 @@ public final class LuaState implements AutoCloseable {
   private static final int INSTRUCTIONS_PER_POLL = 100_000;
   private static final int ERRORS_PER_POLL = 1_000;
 
-  /** The maximum number of consecutive equals signs in source code. */
+  /**
+   * The maximum number of consecutive equals signs in a script, as in the delimiter {@code [==[}.
+   */
   static final int DELIMITER_MAX = 1 << 16;
 
   /** Height of the main stack between calls. */
@@ -125,7 +129,7 @@ public final class LuaState implements AutoCloseable {
     LuaApi.pushClosure(lua, address(function), 0);
   }
 
-  /** The address of a function written in Java, as C calls it. */
+  /** Returns a C function pointer for a function written in Java. */
   long address(LuaFunction function) {
     return LuaLibrary.upcall(MethodHandles.insertArguments(enter, 0, function), FUNCTION, arena);
   }
@@ -133,9 +137,10 @@ public final class LuaState implements AutoCloseable {
   /**
    * Compiles source code and pushes the function.
    *
-   * <p>Lua 5.1's parser uses strings that are not GC roots, notably the chunk name. So the name is
-   * kept on the stack and the collector is stopped. The parser also counts the equals signs of
-   * {@code [==[} in 32 bits, without a limit.
+   * <p>This works around two bugs in Lua 5.1's parser. First, the parser uses strings that are not
+   * GC roots, notably the chunk name. So the name is kept on the stack and the collector is
+   * stopped. Second, its 32-bit count of the equals signs in {@code [==[} is unchecked, so overlong
+   * delimiters are refused.
    *
    * @return true on success; otherwise the error message is pushed
    */
@@ -146,7 +151,8 @@ public final class LuaState implements AutoCloseable {
       return false;
     }
     String known = LuaValues.toZero(name);
-    // Lua interns strings, so the parser will use this same instance.
+    // Keep the chunk name alive on the stack. Lua interns strings, so the parser uses this same
+    // instance.
     LuaValues.push(lua, known);
     boolean before = memory.unbounded(false);
     LuaApi.collect(lua, LuaApi.COLLECT_STOP, 0);
@@ -183,9 +189,9 @@ public final class LuaState implements AutoCloseable {
   }
 
   /**
-   * Calls the function below its arguments on the main coroutine's stack.
+   * Calls a Lua function on the main coroutine. The caller pushes the function, then its arguments.
    *
-   * @param timed whether to poll the interrupt
+   * @param timed whether to poll the {@link Interrupt}
    * @return true with the results pushed, or false with the error pushed
    */
   public boolean call(int arguments, int results, boolean timed) {
@@ -282,7 +288,8 @@ public final class LuaState implements AutoCloseable {
   }
 
   /**
-   * Polls the interrupt from a slow Java function, during which few Lua instructions are counted.
+   * Checks whether to abort the script. Slow Java functions call this, because they do not advance
+   * Lua's instruction count.
    */
   public void look(long lua) {
     lookAround(lua, 0);
@@ -325,7 +332,7 @@ public final class LuaState implements AutoCloseable {
     LuaApi.collect(main, LuaApi.COLLECT_ALL, 0);
   }
 
-  /** Collects some garbage; a few microseconds. */
+  /** Runs one incremental garbage collection step, which takes a few microseconds. */
   public void collectSome() {
     LuaApi.collect(main, LuaApi.COLLECT_STEP, 1);
   }

@@ -12,7 +12,7 @@ public final class LuaText {
   private final long address;
   private final int length;
 
-  /** A constant of one byte per char. */
+  /** Creates a constant, encoding each char as one byte. */
   public LuaText(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
     this.address = Native.bytes(Arena.global(), bytes);
@@ -25,7 +25,8 @@ public final class LuaText {
   }
 
   /**
-   * Sets this field of the table at {@code index} (absolute) to the value on top, and pops that.
+   * Pops a value and stores it under this string key in the table at the absolute stack {@code
+   * index}.
    */
   public void set(long lua, int index) {
     push(lua);
@@ -33,7 +34,10 @@ public final class LuaText {
     LuaApi.rawSet(lua, index);
   }
 
-  /** Pushes this field of the table at {@code index} (absolute) and returns its type. */
+  /**
+   * Pushes the value under this string key in the table at the absolute stack {@code index}.
+   * Returns its type.
+   */
   public int get(long lua, int index) {
     push(lua);
     LuaApi.rawGet(lua, index);

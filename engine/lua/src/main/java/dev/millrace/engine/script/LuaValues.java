@@ -9,11 +9,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Java helpers for values on a Lua stack: strings with one char per byte (ISO-8859-1), argument
- * checks with the messages of Lua's auxiliary library, and source positions.
+ * Java helpers for values on a Lua stack: string conversion, argument checks and source positions.
+ * Strings use one char per byte (ISO-8859-1). Error messages match Lua's auxiliary library.
  *
- * <p>{@code lua_Debug} of Lua 5.1 with 64-bit pointers: name at byte 8, namewhat 16, what 24,
- * source 32, currentline 40, short_src 56 (60 bytes); 120 bytes in all.
+ * <p>The byte offsets in Lua 5.1's {@code lua_Debug} with 64-bit pointers are: name 8, namewhat 16,
+ * what 24, source 32, currentline 40, short_src 56 (60 bytes long). The struct has 120 bytes.
  */
 public final class LuaValues {
   private static final Arena CONSTANTS = Arena.global();
@@ -24,7 +24,8 @@ public final class LuaValues {
   private static final int STAGING_BYTES = 4096;
 
   /**
-   * Lua copies a string from here. No script runs meanwhile, because the sandbox has no finalizers.
+   * An off-heap buffer for passing strings to Lua. Reusing it is safe: the sandbox has no
+   * finalizers, so no script can run while Lua copies a string.
    */
   private static final ThreadLocal<MemorySegment> STAGING =
       ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(STAGING_BYTES));
@@ -45,7 +46,7 @@ public final class LuaValues {
     push(lua, bytes, bytes.length);
   }
 
-  /** Pushes the beginning of an array as a string. */
+  /** Pushes the first {@code length} bytes of an array as a string. */
   static void push(long lua, byte[] bytes, int length) {
     if (length <= STAGING_BYTES) {
       push(lua, bytes, length, STAGING.get());
@@ -61,7 +62,7 @@ public final class LuaValues {
     LuaApi.pushLString(lua, staging.address(), length);
   }
 
-  /** Sets a field of the table at {@code index} (absolute) to the value on top, which is popped. */
+  /** Pops a value and stores it in a field of the table at the absolute stack {@code index}. */
   public static void setField(long lua, int index, String name) {
     push(lua, name);
     LuaApi.insert(lua, -2);
@@ -110,7 +111,7 @@ public final class LuaValues {
         : Native.view(address, LuaApi.objectLength(lua, index));
   }
 
-  /** The first {@code charsMax} bytes of a string or number, or all, as text. */
+  /** Returns at most the first {@code charsMax} bytes of a string or number, as text. */
   public static String beginning(long lua, int index, int charsMax) {
     ByteBuffer all = view(lua, index);
     byte[] first = new byte[Math.min(charsMax, all.remaining())];
@@ -160,7 +161,7 @@ public final class LuaValues {
     return type == LuaApi.TYPE_STRING || type == LuaApi.TYPE_NUMBER;
   }
 
-  /** An argument's bytes. */
+  /** Returns the bytes of a string or number argument; raises a Lua error for other types. */
   static byte[] checkBytes(long lua, int index) {
     if (!isText(lua, index)) {
       throw wrongType(lua, index, "string");
@@ -176,7 +177,7 @@ public final class LuaValues {
     return LuaApi.toNumber(lua, index);
   }
 
-  /** An argument as C's 32-bit integer. */
+  /** Returns a numeric argument, converted to a 32-bit integer as C would. */
   static int checkInt(long lua, int index) {
     return (int) toLong(checkNumber(lua, index));
   }
@@ -229,8 +230,8 @@ public final class LuaValues {
   }
 
   /**
-   * Adds the source and line to the error table at {@code index}. They come from the function one
-   * level up, or from its caller if it is a C function.
+   * Adds the source and line to the error table at {@code index}. The position is that of the
+   * failing function, or of its caller if the failing function is written in C.
    */
   static void notePlace(long lua, int index) {
     try (Arena arena = Arena.ofConfined()) {

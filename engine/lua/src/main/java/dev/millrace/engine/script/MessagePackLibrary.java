@@ -3,11 +3,11 @@ package dev.millrace.engine.script;
 import java.nio.charset.StandardCharsets;
 
 /**
- * {@code cmsgpack}: MessagePack, compatible with lua-cmsgpack 0.4.0. Whole numbers become integers,
- * others the smallest lossless float. A table with the keys 1 to n becomes an array. Tables nested
- * deeper than 16 levels become nil.
+ * The {@code cmsgpack} library, compatible with lua-cmsgpack 0.4.0. Whole numbers are encoded as
+ * integers, and other numbers as the smallest lossless float. A table with the keys 1 to n becomes
+ * an array. Tables nested deeper than 16 levels become nil.
  *
- * <p>Owned by: the thread that runs the state.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 final class MessagePackLibrary {
   private static final int NESTING_MAX = 16;
@@ -188,7 +188,7 @@ final class MessagePackLibrary {
     return count;
   }
 
-  /** Reads values one after another. */
+  /** Decodes consecutive MessagePack values onto the Lua stack. */
   private static final class Reader {
     private final byte[] data;
     private int at;

@@ -42,7 +42,7 @@ final class Native {
     return ALL.asSlice(address, length).asByteBuffer();
   }
 
-  /** A string that ends with a zero byte; empty for a null address. */
+  /** Reads a zero-terminated C string. Returns an empty string for a null address. */
   static String text(long address) {
     if (address == 0) {
       return "";
@@ -54,7 +54,7 @@ final class Native {
     return new String(bytes(address, length), StandardCharsets.ISO_8859_1);
   }
 
-  /** A copy of an array. */
+  /** Copies an array to native memory and returns its address. */
   static long bytes(Arena arena, byte[] value) {
     MemorySegment copy = arena.allocate(Math.max(1, value.length));
     MemorySegment.copy(value, 0, copy, ValueLayout.JAVA_BYTE, 0, value.length);

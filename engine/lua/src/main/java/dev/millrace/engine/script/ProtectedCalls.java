@@ -6,7 +6,7 @@ import java.io.ByteArrayOutputStream;
  * The Lua functions that catch errors, with Redis's semantics: {@code pcall} returns an error
  * table's message instead of the table.
  *
- * <p>Owned by: the thread that runs the state.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 final class ProtectedCalls {
   private static final String READER_MUST_RETURN_A_STRING = "reader function must return a string";
@@ -23,7 +23,7 @@ final class ProtectedCalls {
     LuaApi.pushBoolean(lua, 1);
     LuaApi.insert(lua, 1);
     if (arguments == 0) {
-      // Without arguments, Redis ends up calling its own boolean success flag.
+      // Match Redis's error: its pcall() without arguments tries to call a boolean.
       LuaApi.setTop(lua, 0);
       LuaApi.pushBoolean(lua, 0);
       LuaValues.push(lua, "attempt to call a boolean value");
@@ -58,7 +58,8 @@ final class ProtectedCalls {
         LuaApi.replace(lua, 2);
         return LuaApi.top(lua) - 1;
       }
-      // The handler runs after unwinding, which is unobservable without the debug library.
+      // The error handler runs after the stack has unwound. Scripts cannot tell without the debug
+      // library.
       LuaApi.pushBoolean(lua, 0);
       LuaApi.insert(lua, 1);
       LuaApi.pushValue(lua, 3);
@@ -125,7 +126,7 @@ final class ProtectedCalls {
     return state.load(lua, source, name) ? 1 : failed(lua);
   }
 
-  /** Returns nil and the message on top. */
+  /** Returns two results to Lua: nil, and the error message that is on top of the stack. */
   private static int failed(long lua) {
     LuaApi.pushNil(lua);
     LuaApi.insert(lua, -2);

@@ -1,10 +1,10 @@
 package dev.millrace.engine.script;
 
 /**
- * Redis's {@code math.random}: the 48-bit linear congruential generator of {@code lrand48(3)} with
- * libc's default seed, so that every server generates the same numbers.
+ * Redis's {@code math.random}: the 48-bit linear congruential generator of {@code lrand48(3)}. It
+ * uses libc's default seed, so that every server generates the same numbers.
  *
- * <p>Owned by: the thread that runs the states that use it.
+ * <p>Owned by: the thread that runs the Lua states.
  */
 public final class RandomNumbers {
   private static final long MULTIPLIER = 0x5DEECE66DL;

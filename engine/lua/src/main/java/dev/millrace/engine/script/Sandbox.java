@@ -165,7 +165,7 @@ public final class Sandbox {
     }
   }
 
-  /** Makes the table on top read-only, pops it, and offers it under a name. */
+  /** Pops the table on top of the stack and exposes it to scripts as a read-only global. */
   private void offerLibrary(long lua, int to, String name) {
     protect(lua);
     LuaValues.setField(lua, to, name);
@@ -174,7 +174,7 @@ public final class Sandbox {
   /**
    * Replaces the table on top of the stack with a read-only proxy.
    *
-   * @return the proxy's number
+   * @return the proxy's index in {@link #readOnly}
    */
   private int protect(long lua) {
     int number = readOnlyCount;
@@ -199,7 +199,8 @@ public final class Sandbox {
   }
 
   /**
-   * Points string methods at the read-only library. Returns the number of the metatable's proxy.
+   * Makes string methods use the read-only {@code string} library, and wraps the string metatable
+   * in a read-only proxy. Returns that proxy's index.
    */
   private int protectStrings(long lua, int to) {
     LuaValues.push(lua, "");
@@ -236,19 +237,19 @@ public final class Sandbox {
     return pointer;
   }
 
-  /** Sets a global variable to the value on top of the main coroutine, which is popped. */
+  /** Pops a value from the main coroutine's stack and assigns it to a global variable. */
   public void setGlobal(String name) {
     LuaValues.push(state.main(), name);
     setNamedGlobal();
   }
 
-  /** Sets a global variable with a frequently used name, popping the value. */
+  /** Pops a value and assigns it to a global variable, whose name is a preallocated constant. */
   public void setGlobal(LuaText name) {
     name.push(state.main());
     setNamedGlobal();
   }
 
-  /** The stack ends with the value and the name. */
+  /** Sets a global variable. Expects the name on top of the stack and the value below it. */
   private void setNamedGlobal() {
     long lua = state.main();
     LuaApi.insert(lua, -2);
@@ -265,8 +266,8 @@ public final class Sandbox {
   }
 
   /**
-   * Prepares the environment for {@link #narrow}, which holds only this module. Reading any other
-   * global, or a missing field of the module, is an error.
+   * Builds the restricted environment that {@link #narrow} switches to. It contains only the given
+   * module. Reading any other global, or a missing field of the module, is an error.
    */
   public void prepareNarrow(LuaModule only) {
     long lua = state.main();
@@ -281,12 +282,15 @@ public final class Sandbox {
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 3);
   }
 
-  /** Restricts the globals to the prepared environment until {@link #widen}. */
+  /**
+   * Switches to the restricted globals built by {@link #prepareNarrow}, until {@link #widen} is
+   * called.
+   */
   public void narrow() {
     showGlobals(FIRST_BACKING_TABLE - 3);
   }
 
-  /** Ends {@link #narrow}. */
+  /** Restores the full set of globals after {@link #narrow}. */
   public void widen() {
     showGlobals(FIRST_BACKING_TABLE + globals);
   }
@@ -313,7 +317,10 @@ public final class Sandbox {
     LuaApi.setMetatable(lua, table);
   }
 
-  /** The number of the read-only table at {@code index}, or -1. */
+  /**
+   * Returns the position in {@link #readOnly} of the table at this stack index; -1 if it is not a
+   * proxy.
+   */
   private int numberOf(long lua, int index) {
     if (LuaApi.type(lua, index) != LuaApi.TYPE_TABLE) {
       return -1;
@@ -342,7 +349,7 @@ public final class Sandbox {
     if (number >= 0) {
       unwrap(lua, 1, number);
     }
-    // A key that is not in the table raises an error.
+    // Use a protected call, because Lua's next raises an error for a key that is not in the table.
     LuaApi.pushClosure(lua, nativeNext, 0);
     LuaApi.insert(lua, 1);
     if (!state.protectedCall(lua, 2, LuaApi.MULTIPLE_RESULTS)) {

@@ -4,8 +4,9 @@ import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 
 /**
- * {@code struct}: C structures to strings and back, by formats as those of Roberto Ierusalimschy's
- * library: {@code > < ! b B h H l L T i I f d x c s}. Sizes are those of 64-bit Linux.
+ * The {@code struct} library: packs and unpacks C structures. It supports the format options of
+ * Roberto Ierusalimschy's original: {@code > < ! b B h H l L T i I f d x c s}. Type sizes match
+ * 64-bit Linux.
  *
  * <p>Any thread.
  */

@@ -1,6 +1,6 @@
 /**
- * Lua 5.1 as scripts see it: the C library bound through FFM, the sandbox, and the libraries that
- * scripts expect (cjson, cmsgpack, struct, bit). Knows nothing of commands.
+ * The Lua 5.1 runtime for scripts: the C library bound through FFM, the sandbox, and the usual
+ * libraries (cjson, cmsgpack, struct, bit). This package does not depend on Redis commands.
  */
 @NullMarked
 package dev.millrace.engine.script;

@@ -31,7 +31,8 @@ final class SentinelCommands implements CommandGroup {
   /**
    * Creates the commands.
    *
-   * @param clients used to block clients; must be available when the first command runs
+   * @param clients supplies the client registry, for blocking a client until its reply is ready;
+   *     must be available when the first command runs
    */
   SentinelCommands(Sentinel sentinel, Supplier<Clients> clients) {
     this.sentinel = sentinel;

@@ -19,8 +19,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The plugin that makes a dataless server a Sentinel. Every server instantiates it to call {@code
- * joins}, so everything else is created only in Sentinel mode.
+ * The plugin that runs a server as a Sentinel, without a dataset. Every server instantiates this
+ * class to call {@code joins}, so it creates its components only in Sentinel mode.
  */
 public final class SentinelPart implements ServerPart {
   private @Nullable SystemWorld world;

@@ -20,16 +20,16 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * A connection to a watched server or another Sentinel. Pairs replies with their commands, and
- * hands them and Pub/Sub messages to the Sentinel's thread.
+ * A connection to a monitored server or another Sentinel. It matches replies to commands, and
+ * delivers replies and Pub/Sub messages on the Sentinel's thread.
  *
- * <p>The methods of {@link Connection} belong to the Sentinel's thread.
+ * <p>Only the Sentinel's thread may call the methods of {@link Connection}.
  */
 final class ServerConnection implements Connection, DuplexSocket.Receiver {
   private static final int CONNECT_MILLIS = 10_000;
   private static final int BUFFER_BYTES = 16 << 10;
 
-  /** The first element of a Pub/Sub push. */
+  /** A reply is a Pub/Sub push if its first element is one of these words. */
   private static final Set<String> PUSHED = Set.of("message", "subscribe");
 
   private final DuplexSocket socket;

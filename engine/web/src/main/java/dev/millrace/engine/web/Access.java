@@ -35,7 +35,10 @@ record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
     return Optional.empty();
   }
 
-  /** Accepts only Host values that a web site cannot produce by DNS rebinding to 127.0.0.1. */
+  /**
+   * Whether a Host header is localhost, the bind host or an IP address. Other names could be DNS
+   * rebinding.
+   */
   private boolean isLocal(String hostAndPort) {
     String host = hostAndPort.replaceFirst(":\\d*$", "");
     return host.equalsIgnoreCase("localhost")

@@ -2,7 +2,7 @@ package dev.millrace.engine.web;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 
-/** The fields of CLUSTER INFO. */
+/** Exports the fields of CLUSTER INFO as metrics. */
 record ClusterMetrics(InfoReply cluster) implements Metrics.Source {
   @Override
   public void addTo(Exposition out) {
@@ -17,7 +17,7 @@ record ClusterMetrics(InfoReply cluster) implements Metrics.Source {
             String name = "redis_" + field.replace("_stats", "") + "_total";
             out.counter(name, help, Labels.EMPTY, Double.parseDouble(value));
           } else if (value.matches("\\d+")) {
-            // Some types of messages have a hyphen: auth-req.
+            // Replace hyphens, which occur in message types such as auth-req.
             out.gauge("redis_" + field.replace('-', '_'), help, Double.parseDouble(value));
           }
         });

@@ -21,7 +21,9 @@ import java.util.Set;
 record CommandMetrics(
     InfoReply info, Reply histograms, Reply spikes, Reply slowCount, Reply lastSlow)
     implements Metrics.Source {
-  /** Any other error code comes from a script, and can be the name of a key. */
+  /**
+   * The error codes exported as labels. Other codes come from scripts and could reveal key names.
+   */
   private static final Set<String> ERROR_CODES =
       Set.of(
           """
@@ -72,7 +74,10 @@ record CommandMetrics(
         calls.decimal("failed_calls"));
   }
 
-  /** Not a summary, because dashboards expect redis_exporter's quantiles from 0 to 100. */
+  /**
+   * Exports latency percentiles as untyped metrics. A Prometheus summary would not work, because
+   * dashboards expect redis_exporter's quantile labels from 0 to 100.
+   */
   private static void percentiles(
       Exposition out, Labels labels, InfoReply percentiles, InfoReply calls) {
     String name = "redis_latency_percentiles_usec";

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The configured limits and databases.
+ * Exports configured limits and per-database key counts as metrics.
  *
  * @param config the reply to {@link #COMMAND}
  */

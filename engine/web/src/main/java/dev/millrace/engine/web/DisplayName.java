@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
-/** Turns a name, which can be any bytes, into Unicode of a bounded length. */
+/** Converts an arbitrary byte string to Unicode text of limited length, for display. */
 final class DisplayName {
   private static final int BYTES_MAX = 200;
   private static final char REPLACEMENT = 0xFFFD;
@@ -12,7 +12,8 @@ final class DisplayName {
   private DisplayName() {}
 
   /**
-   * A name that is too long or is not UTF-8 gets its checksum as a suffix, to tell it from others.
+   * Decodes a name as UTF-8. A truncated or invalid name gets a checksum suffix, to keep names
+   * distinct.
    *
    * @param name one char per byte
    */

@@ -6,11 +6,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names that redis_exporter gives to INFO fields, without {@code redis_}. In the tables, a
- * field that stands alone keeps its name. Fields that Millrace does not measure are left out.
+ * Maps INFO fields to redis_exporter's metric names, without the {@code redis_} prefix. Each table
+ * entry is {@code field=metric}, or just the field if both names are equal. Fields that Millrace
+ * does not measure are left out.
  */
 final class ExporterNames {
-  /** These have no {@code millrace_} name. */
+  /**
+   * Fields that are exported only under their redis_exporter name, with no {@code millrace_}
+   * metric.
+   */
   private static final Map<String, String> SOLE =
       table(
           """
@@ -45,7 +49,7 @@ final class ExporterNames {
           sentinel_simulate_failure_flags sentinel_tilt
           """);
 
-  /** These are also exported under their {@code millrace_} names. */
+  /** Fields that are exported under both their redis_exporter name and a {@code millrace_} name. */
   private static final Map<String, String> ADDITIONAL =
       table(
           """
@@ -118,7 +122,7 @@ final class ExporterNames {
 
   private ExporterNames() {}
 
-  /** Null if redis_exporter has no name for the field. */
+  /** Returns redis_exporter's metric name for an INFO field, or null if it has none. */
   static @Nullable String of(String field) {
     return SOLE.getOrDefault(field, ADDITIONAL.get(field));
   }

@@ -25,8 +25,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Collects the series of one scrape for Prometheus's text format. Series stay distinct and their
- * number is bounded, whatever names clients have chosen.
+ * Collects the series of one scrape and writes them in Prometheus's text format. It keeps series
+ * distinct and limits their number, even if labels contain client-chosen names.
  *
  * <p>Owned by: http thread.
  */
@@ -39,11 +39,14 @@ final class Exposition {
       Pattern.compile("(?<= )-?\\d+\\.\\d+(?:E\\d+)?(?=\\n)");
 
   /**
-   * The limit per metric. It exceeds the number of commands times the three default percentiles.
+   * The maximum number of series per metric. It leaves room for three percentiles of every command.
    */
   static final int SERIES_MAX = 2000;
 
-  /** {@code UNTYPED} is for an established name whose suffix or labels contradict its type. */
+  /**
+   * The Prometheus metric type. {@code UNTYPED} is for existing metrics whose name or labels break
+   * the conventions of their real type.
+   */
   enum MetricType {
     GAUGE,
     COUNTER,
@@ -84,7 +87,8 @@ final class Exposition {
       dropped++;
       return;
     }
-    // Two replicas can announce the same address.
+    // Add a label to separate duplicate series, such as two replicas that announce the same
+    // address.
     Labels distinct = labels;
     for (int number = 2; series.containsKey(distinct); number++) {
       distinct = labels.add("duplicate", Integer.toString(number));
@@ -124,8 +128,8 @@ final class Exposition {
   }
 
   /**
-   * The client library writes 0.0 and 1.2345678E7. Released versions wrote 0 and 12345678, which
-   * shell scripts compare as text or as integers.
+   * Rewrites sample values such as 0.0 and 1.2345678E7 as 0 and 12345678. Earlier releases used the
+   * plain form, and shell scripts compare it as text or as integers.
    */
   private static byte[] withPlainIntegers(ByteArrayOutputStream text) {
     return SAMPLE_VALUE

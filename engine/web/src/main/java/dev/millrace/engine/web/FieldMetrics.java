@@ -10,15 +10,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The INFO fields that have a single value. A number is exported under its redis_exporter name, as
- * {@code millrace_<field>}, or both, so a new field needs no code here.
+ * Exports the single-valued INFO fields as metrics. Each numeric field gets its redis_exporter
+ * name, the name {@code millrace_<field>}, or both. New INFO fields are exported automatically.
  */
 record FieldMetrics(InfoReply info) implements Metrics.Source {
   private static final Pattern NUMBER = Pattern.compile("-?\\d+(\\.\\d+)?%?");
   private static final Pattern TIME_UNIT =
       Pattern.compile("(?<!_per)_(microseconds|milliseconds|ms|sec)(?=_|$)");
 
-  /** Durations that are exported in their own unit, as well as in seconds. */
+  /** Duration fields that are exported both in their original unit and in seconds. */
   private static final Set<String> ESTABLISHED_UNITS =
       Set.of(
           "aof_current_rewrite_time_sec",
@@ -41,7 +41,7 @@ record FieldMetrics(InfoReply info) implements Metrics.Source {
   private static final Set<String> GAUGES_NAMED_TOTAL =
       Set.of("current_save_keys_total", "migrate_cached_sockets", "used_memory_vm_total");
 
-  /** Fields whose value is one of a few words. */
+  /** Enum-valued INFO fields, which are exported with a {@code state} label. */
   private static final List<String> STATES =
       List.of(
           "consensus_role",
@@ -105,7 +105,7 @@ record FieldMetrics(InfoReply info) implements Metrics.Source {
             case "sec" -> 1;
             default -> 1e3;
           };
-      // -1 stands for "none" in every unit.
+      // Do not scale -1, which means "none" in every unit.
       add(
           out,
           field,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: http thread.
  */
 final class History {
-  /** The field that holds a sample's Unix time, besides those of INFO. */
+  /** The name of an extra field, added to each INFO sample, that holds the sample's Unix time. */
   static final String TIME_MILLIS = "time_millis";
 
   static final int POINTS_MAX = 300;
@@ -47,7 +47,7 @@ final class History {
 
   private static @Nullable Long throughput(InfoReply before, InfoReply now) {
     long commands = growth(before, now, "total_commands_processed");
-    // CONFIG RESETSTAT sets the counter back.
+    // The difference is negative after CONFIG RESETSTAT, so report no value.
     return commands < 0 ? null : Math.round(commands * 1e3 / growth(before, now, TIME_MILLIS));
   }
 

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The write rate of the last hour. It comes from the AOF's time marks, so it needs no sampling and
- * survives a restart.
+ * Computes the write rate of the last hour from the timestamps stored with the AOF. The result
+ * needs no sampling and survives a restart.
  *
  * <p>Runs on: a thread that may wait for the disk.
  */
@@ -21,7 +21,10 @@ final class HourOfWrites {
 
   private HourOfWrites() {}
 
-  /** For every ten seconds, their start in Unix milliseconds and the bytes of the busiest one. */
+  /**
+   * Returns one point per 10-second interval: its start in Unix milliseconds, and its peak bytes
+   * per second.
+   */
   static List<List<Long>> points(SegmentedLog log) throws IOException {
     WriteTimesFile times = new WriteTimesFile(log.directory());
     long nowMillis = log.environment().currentTimeMillis();
@@ -35,7 +38,8 @@ final class HourOfWrites {
         TimeMark before = page.get(i - 1);
         TimeMark mark = page.get(i);
         long second = mark.millis() / 1000 - first;
-        // A burst of writes stays within its second. A full sync moves the offset without any.
+        // Count bytes only between two timestamps in the same second. Ignore the offset jump at the
+        // start of the AOF, which comes from a full sync and not from writes.
         boolean isBurst = before.millis() / 1000 == mark.millis() / 1000 && mark.offset() != oldest;
         if (isBurst && second >= 0 && second < SECONDS) {
           bytes[(int) second] += mark.offset() - before.offset();

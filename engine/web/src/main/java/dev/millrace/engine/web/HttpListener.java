@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one request per connection, and bounds the number, lifetime and input of connections (L7).
- * No thread waits for a client. At the limit a new connection replaces an old one, so stalled
- * clients cannot lock a health check out.
+ * Serves one HTTP request per connection, and limits the number, lifetime and input size of
+ * connections (law L7). No thread waits for a client. At the connection limit, a new connection
+ * evicts an old one, so stalled clients cannot block a health check.
  *
  * <p>Owned by: http thread.
  */
@@ -48,7 +48,7 @@ final class HttpListener {
   private final int connectionsMax;
   private final Duration lifetime;
 
-  // Every open connection is in one of these, oldest first.
+  // Every open connection is in exactly one of these two sets, ordered oldest first.
   private final SequencedSet<Channel> reading = new LinkedHashSet<>();
   private final SequencedSet<Channel> responding = new LinkedHashSet<>();
 
@@ -61,7 +61,10 @@ final class HttpListener {
     this.lifetime = lifetime;
   }
 
-  /** Listens until {@code loop}, which has one thread, is shut down. Called by another thread. */
+  /**
+   * Starts listening on a single-threaded event loop, until that loop shuts down. Call this from
+   * outside the loop.
+   */
   void bind(EventLoopGroup loop, InetSocketAddress address) throws IOException {
     ChannelFuture bound =
         new ServerBootstrap()

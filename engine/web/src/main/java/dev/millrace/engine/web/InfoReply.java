@@ -30,12 +30,12 @@ record InfoReply(Map<String, String> fields) {
     return fields.containsKey(field);
   }
 
-  /** Empty if the field is missing. */
+  /** Returns a field's value, or an empty string if the field is missing. */
   String text(String field) {
     return fields.getOrDefault(field, "");
   }
 
-  /** The value of a field that is present. */
+  /** Returns a field's value as an integer. The field must be present. */
   long number(String field) {
     return Long.parseLong(text(field));
   }
@@ -44,7 +44,10 @@ record InfoReply(Map<String, String> fields) {
     return Double.parseDouble(text(field));
   }
 
-  /** The fields with this prefix and values like {@code a=1,b=2}, by the rest of their names. */
+  /**
+   * Parses every field that has this name prefix and a value like {@code a=1,b=2}. The result is
+   * keyed by field name without the prefix.
+   */
   Map<String, InfoReply> named(String prefix) {
     Map<String, InfoReply> found = new LinkedHashMap<>();
     fields.forEach((field, value) -> {
@@ -55,7 +58,10 @@ record InfoReply(Map<String, String> fields) {
     return found;
   }
 
-  /** The values of {@code slave0}, {@code slave1} and so on, for the prefix {@code slave}. */
+  /**
+   * Parses numbered fields. For example, the prefix {@code slave} selects {@code slave0}, {@code
+   * slave1} and so on.
+   */
   List<InfoReply> numbered(String prefix) {
     Pattern number = Pattern.compile("\\d+");
     return named(prefix).entrySet().stream()

@@ -79,7 +79,9 @@ record PageState(
         .toList();
   }
 
-  /** MILLRACE LOG consists of maps, arrays and integers. */
+  /**
+   * Converts a MILLRACE LOG reply, which has only maps, arrays and integers, to JSON-ready objects.
+   */
   private static Object offsets(Reply reply) {
     if (reply.type() == '%') {
       Map<String, Object> entries = new LinkedHashMap<>();

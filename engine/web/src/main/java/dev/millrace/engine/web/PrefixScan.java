@@ -15,16 +15,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads one period of the AOF and counts its writes by prefix. It pins and verifies segments as a
- * replica's transfer does (L3, L8).
+ * Counts the AOF's writes in a time period, grouped by key prefix. Like a transfer to a replica, it
+ * protects segments from deletion and verifies them (laws L3, L8).
  *
- * <p>Threads: one that may wait for the disk calls {@link #run}; any may call the rest.
+ * <p>Threads: {@link #run} blocks on disk I/O and runs on one thread; any thread may call the rest.
  */
 final class PrefixScan {
   private static final int CHUNK_BYTES = 64 << 10;
   private static final int ROWS = 10;
 
-  /** More than the time marks that share an offset. */
+  /** How many timestamps to read ahead. This exceeds the number that can share one offset. */
   private static final int NEARBY_MARKS = 16;
 
   private final Period period;
@@ -32,10 +32,13 @@ final class PrefixScan {
   private volatile long percent;
   private volatile boolean cancelled;
 
-  /** Unix seconds, both included. */
+  /** An inclusive time range in Unix seconds. */
   record Period(long from, long to) {}
 
-  /** The offset at the start of a second; not exact if writes of unknown time follow it. */
+  /**
+   * The replication offset at the start of a given second. It is inexact if the next writes have no
+   * timestamps.
+   */
   private record Bound(long offset, boolean exact) {}
 
   PrefixScan(Period period, DiskLog disk) {
@@ -51,7 +54,7 @@ final class PrefixScan {
     cancelled = true;
   }
 
-  /** The content of {@code /prefixes}. */
+  /** Scans the AOF and returns the content of the {@code /prefixes} response. */
   Map<String, Object> run(SegmentedLog log, CommandTable commands) throws IOException {
     WriteTimesFile times = new WriteTimesFile(log.directory());
     long written = log.writtenOffset();
@@ -68,7 +71,8 @@ final class PrefixScan {
         read(log, first, last, writes);
       }
     }
-    // Old marks are deleted after their segments, and an AOF can begin with a full sync.
+    // Detect an AOF that starts after the period does, because of retention or a full sync. Its
+    // timestamps then start later too.
     boolean beginsLater = from > 0 && times.lastBefore(period.from() * 1000) == null;
     return Map.of(
         "partial",
@@ -88,7 +92,7 @@ final class PrefixScan {
     }
     long offset = marks.getFirst().offset();
     if (second * 1000 > nowMillis) {
-      // The current burst of writes has no end mark yet.
+      // Use the written offset, because the latest writes have no closing timestamp yet.
       return new Bound(Math.max(offset, written), true);
     }
     long next =
@@ -110,13 +114,14 @@ final class PrefixScan {
         if (cancelled) {
           throw new IOException("the analysis was cancelled");
         }
-        // A full sync, a rollback or a repair stops the journal, and then waits for the pin.
+        // Stop if a full sync, rollback or repair is replacing the AOF, because it must wait for
+        // this reader.
         if (disk.log() != log || disk.state().isOver() || source.remainingBytes() == 0) {
           throw new IOException("it is being replaced");
         }
         SegmentPiece piece = source.next(Math.min(CHUNK_BYTES, to - source.offset()));
         if (piece == null) {
-          continue; // for a moment, while the journal begins the next segment
+          continue; // retry: the journal is opening the next segment
         }
         if (!piece
             .file()

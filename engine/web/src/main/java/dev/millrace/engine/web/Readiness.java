@@ -11,13 +11,16 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Decides whether clients should be sent to this server, by asking the guards that would refuse
- * their commands.
+ * Decides whether this server is ready for clients, using the same checks that would refuse their
+ * commands.
  *
  * <p>Runs on: executor thread.
  */
 final class Readiness {
-  /** States in which commands may be accepted, but on data that is missing or about to change. */
+  /**
+   * INFO values that mean "not ready", with the reason to report. The server may still accept
+   * commands, but its data is missing or about to change.
+   */
   private static final Map<String, String> UNREADY_FIELDS =
       Map.of(
           "loading:1", "The server is loading its data",
@@ -35,7 +38,9 @@ final class Readiness {
   enum Purpose {
     READS,
     WRITES,
-    /** Ready to replace another server, which a rolling update stops next. */
+    /**
+     * Able to take over from another server, so that a rolling update may stop that server next.
+     */
     MEMBERSHIP
   }
 
@@ -51,13 +56,13 @@ final class Readiness {
       return Optional.of("This is a Sentinel or a voter: it holds no data.");
     }
     OwnCommands commands = server.commands();
-    // PING fails with MISCONF. DEL stands for the writes because a server at maxmemory must stay
-    // reachable for the clients that would make room.
+    // PING detects MISCONF. Writes are tested with DEL, which is allowed at maxmemory, so that a
+    // full server stays reachable for clients that free memory.
     List<String> probes =
         switch (purpose) {
           case READS -> List.of("get", "ping");
           case WRITES -> List.of("get", "ping", "del");
-          // A healthy follower refuses reads.
+          // Do not test GET in consensus mode, where even a healthy follower refuses reads.
           case MEMBERSHIP -> info.has(IN_SYNC) ? List.of("ping") : List.of("get", "ping");
         };
     return info.fields().entrySet().stream()
@@ -74,7 +79,8 @@ final class Readiness {
   }
 
   /**
-   * Reports the cluster fault instead of a bare CLUSTERDOWN, even if reads are allowed while down.
+   * Returns the cause of a down cluster, which says more than a bare CLUSTERDOWN. This applies even
+   * if reads are allowed while the cluster is down.
    */
   static Optional<String> clusterFault(InfoReply cluster) {
     return cluster.has("cluster_fault") && !cluster.text("cluster_state").equals("ok")
@@ -98,7 +104,7 @@ final class Readiness {
     if (info.text("master_link_status").equals("down")) {
       return Optional.of("This replica has no link to its master.");
     }
-    // For an in-sync replica, the voters' record overrides the sampled data age.
+    // Ignore the sampled data age if the voters list this node as an in-sync replica.
     return info.text("master_data_stale").equals("1") && !info.has(IN_SYNC)
         ? Optional.of(
             "This replica lags by more than replica-max-staleness (master_data_age_ms:"
@@ -107,7 +113,10 @@ final class Readiness {
         : Optional.empty();
   }
 
-  /** Why commands would wait, although nothing refuses them. */
+  /**
+   * Returns why commands would be delayed, by a client pause or a slow disk; empty if they would
+   * not.
+   */
   private Optional<String> delay(Purpose purpose, InfoReply info) {
     Pauses pauses = server.clients().pauses();
     long now = server.clock().getAsLong();

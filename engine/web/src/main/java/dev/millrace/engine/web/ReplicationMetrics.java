@@ -5,7 +5,10 @@ import static dev.millrace.engine.web.Exposition.labels;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
 
-/** The link to the master, and each reader of the stream: replicas and consumer groups. */
+/**
+ * Exports metrics for the link to the master, for each replica, and for each change stream consumer
+ * group.
+ */
 record ReplicationMetrics(InfoReply info) implements Metrics.Source {
   @Override
   public void addTo(Exposition out) {
@@ -85,7 +88,10 @@ record ReplicationMetrics(InfoReply info) implements Metrics.Source {
     }
   }
 
-  /** Maps INFO's -1 to infinity, so that it does not trigger a low-time alert. */
+  /**
+   * Returns {@code left_seconds}, with -1 mapped to infinity so that alerts on low values do not
+   * fire.
+   */
   private static double leftSeconds(InfoReply replica) {
     double seconds = replica.decimal("left_seconds");
     return seconds < 0 ? Double.POSITIVE_INFINITY : seconds;

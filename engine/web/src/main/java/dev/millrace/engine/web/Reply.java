@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A parsed RESP3 reply of this server. The parts that its type does not have are empty.
+ * A parsed RESP3 reply from this server. Fields that do not apply to the reply's type are empty.
  *
- * @param type the first byte of its encoding
+ * @param type the RESP type byte
  * @param text a string, an error or a number, with one char per byte
  */
 record Reply(char type, String text, List<Reply> items, Map<String, Reply> entries) {

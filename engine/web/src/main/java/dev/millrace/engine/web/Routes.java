@@ -32,7 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The content of each path. None changes anything, and only {@code /prefixes} shows key names.
+ * Routes each HTTP path to its handler. All paths are read-only, and only {@code /prefixes} shows
+ * key names.
  *
  * <p>Owned by: http thread.
  */
@@ -40,7 +41,7 @@ final class Routes {
   private static final Logger LOG = LoggerFactory.getLogger(Routes.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Keyed by the values of the {@code role} query parameter. */
+  /** Maps the {@code role} query parameter of {@code /readyz} to the readiness check to run. */
   private static final Map<Set<String>, Purpose> PURPOSES =
       Map.of(
           Set.of(),

@@ -5,7 +5,10 @@ import static dev.millrace.engine.web.Exposition.labels;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
 
-/** One monitored master, from the replies to SENTINEL MASTERS, REPLICAS, SENTINELS and CKQUORUM. */
+/**
+ * Exports the metrics of one monitored master, from SENTINEL MASTERS, REPLICAS, SENTINELS and
+ * CKQUORUM.
+ */
 record SentinelMetrics(Reply master, Reply replicas, Reply peers, Reply quorumCheck)
     implements Metrics.Source {
   private static final String PREFIX = "redis_sentinel_master_";

@@ -8,8 +8,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only task for the executor, of which at most one is queued however many requests ask (L7).
- * A shared result is never stale: no command runs between the task's start and its end.
+ * Lets concurrent HTTP requests share one read-only executor task, so that at most one is queued
+ * (law L7). A shared result is never stale, because no command runs while the task does.
  *
  * <p>Owned by: http thread.
  */
@@ -18,7 +18,10 @@ final class SharedQuery<T> {
   private final Supplier<T> task;
   private final Duration timeout;
 
-  /** The queued task, and its result as the requests see it, which can time out before it runs. */
+  /**
+   * The queued task, and the future given to HTTP requests. That future can time out before the
+   * task runs.
+   */
   private record Attempt<T>(CompletableFuture<T> task, CompletableFuture<T> result) {}
 
   private @Nullable Attempt<T> last;
@@ -29,7 +32,10 @@ final class SharedQuery<T> {
     this.timeout = timeout;
   }
 
-  /** The result. Once the queued task is overdue, this fails at once until the task has run. */
+  /**
+   * Returns the task's result, queuing the task if needed. After a timeout, calls fail immediately
+   * until the queued task has run.
+   */
   CompletableFuture<T> get() {
     if (last == null || last.task().isDone()) {
       CompletableFuture<T> queued = CompletableFuture.supplyAsync(task, executor);

@@ -37,7 +37,8 @@ public final class WebPart implements ServerPart {
 
   @Override
   public void settle(PartContext around) throws IOException {
-    // A program that starts a server itself may not have declared the directives of plugins.
+    // The port is null if an embedding program started the server without declaring plugin
+    // directives.
     if (port != null && port.intValue() != 0) {
       server =
           new WebServer(

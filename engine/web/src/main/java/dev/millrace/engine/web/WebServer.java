@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Wires the HTTP port together and owns its one thread.
+ * Sets up the HTTP server and owns its single thread.
  *
- * <p>Threads: any but that one.
+ * <p>Threads: any except the http thread.
  */
 final class WebServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WebServer.class);

@@ -22,9 +22,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The paths that read the AOF, on threads of their own: neither the executor nor a health check
- * waits for the disk. A scan can outlast a connection, so the page asks until it has the result.
- * One scan runs at a time, and it is cancelled when no client asks any more.
+ * Serves {@code /writes} and {@code /prefixes}. They read the AOF on separate threads, so neither
+ * the executor nor a health check waits for the disk. A scan can outlast a connection, so the
+ * status page polls for the result. One scan runs at a time, and is cancelled when clients stop
+ * polling.
  *
  * <p>Owned by: http thread.
  */
@@ -56,7 +57,7 @@ final class WriteRoutes implements AutoCloseable {
     this.disk = server.replication().log();
   }
 
-  /** {@code /writes}. Concurrent requests share one reading (L7). */
+  /** Serves {@code /writes}. Concurrent requests share one disk read (law L7). */
   CompletableFuture<Response> rate() {
     if (rate.isDone()) {
       rate =
@@ -69,8 +70,9 @@ final class WriteRoutes implements AutoCloseable {
   }
 
   /**
-   * {@code /prefixes}: the result, or after a while the progress. A finished scan may lack the
-   * latest writes, so only a request with {@code again} gets its result.
+   * Serves {@code /prefixes}: returns the scan's result, or its progress if it takes too long. A
+   * finished scan may be out of date, so it is reused only for a follow-up poll with the {@code
+   * again} parameter.
    */
   CompletableFuture<Response> prefixes(Map<String, List<String>> parameters) {
     if (!showsKeyNames.getAsBoolean()) {

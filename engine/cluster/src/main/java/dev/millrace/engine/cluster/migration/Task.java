@@ -36,12 +36,12 @@ final class Task {
     return id;
   }
 
-  /** The caller must not modify the result. */
+  /** The slots being migrated. The caller must not modify the result. */
   BitSet slots() {
     return slots;
   }
 
-  /** The slots as ranges. */
+  /** Formats the slots as space-separated ranges. */
   String ranges() {
     return SlotRange.of(slots).stream().map(Object::toString).collect(Collectors.joining(" "));
   }

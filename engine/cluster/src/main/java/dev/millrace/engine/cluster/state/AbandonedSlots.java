@@ -3,9 +3,9 @@ package dev.millrace.engine.cluster.state;
 import java.util.BitSet;
 
 /**
- * Finds the slots that their owner does not serve, and that no other master claims. That is normal
- * for a moment while a slot moves. If it lasts, the owner usually runs on an old nodes.conf, and
- * redirecting clients to it would send them in a loop.
+ * Detects abandoned slots: the recorded owner no longer serves them, and no other master claims
+ * them. This state is normal for a moment during a slot migration. If it lasts, the owner is
+ * usually running with an old nodes.conf, and clients would be caught in a redirect loop.
  */
 final class AbandonedSlots {
   private static final long PATIENCE_MILLIS_LEAST = 2_000;
@@ -14,7 +14,7 @@ final class AbandonedSlots {
   private final SlotTable slots;
   private final BitSet abandoned = new BitSet();
 
-  /** Slots that have been continuously disowned since {@link #doubtedMillis}. */
+  /** The slots whose owner has not claimed them at any time since {@link #doubtedMillis}. */
   private final BitSet doubted = new BitSet();
 
   private long doubtedMillis;
@@ -42,11 +42,12 @@ final class AbandonedSlots {
     }
   }
 
-  /** The slots that their owner did not serve according to its last packet. */
+  /** Returns the slots that the recorded owner did not claim in its latest packet. */
   BitSet disowned() {
     BitSet disowned = slots.unclaimed();
     for (int slot = disowned.nextSetBit(0); slot >= 0; slot = disowned.nextSetBit(slot + 1)) {
-      // An importing node ignores the claims of third masters.
+      // Skip slots being imported: for those, this node ignores claims from masters other than the
+      // source.
       disowned.set(slot, slots.comingFrom(slot) == null);
     }
     for (Node node : nodes.all()) {

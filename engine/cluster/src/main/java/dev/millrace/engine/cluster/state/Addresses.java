@@ -29,15 +29,15 @@ final class Addresses {
     this.durable = durable;
   }
 
-  /** The address of a packet's sender: the one it announces, or else the one it came from. */
+  /** Returns the sender's announced address, using the link's remote IP if no IP is announced. */
   static Address ofSender(Link link, Header header) {
     Address announced = header.address();
     return announced.ip().isEmpty() ? announced.at(link.peerIp()) : announced;
   }
 
   /**
-   * A PING or MEET has arrived, so this node is reachable at the link's local address. On a host
-   * with several addresses, the one that most nodes connect to wins.
+   * Learns this node's own IP address from the link on which a PING or MEET arrived. If the host
+   * has several addresses, uses the address that most peers connect to.
    */
   void reachedBy(Link link, PacketType type) {
     Node self = known.self();
@@ -70,7 +70,7 @@ final class Addresses {
 
   /** Updates an unreachable node's address from the gossip of a peer that can reach it. */
   void told(Node node, Gossip gossip) {
-    // The peer may not have noticed yet that a different node now has the last address.
+    // Ignore gossip that repeats the node's old address, which may now belong to a different node.
     if ((node.isOutOfOrder() || !node.hasAddress())
         && !gossip.flags().contains(NodeFlag.NO_ADDRESS)
         && !gossip.address().equals(node.lastAddress())) {

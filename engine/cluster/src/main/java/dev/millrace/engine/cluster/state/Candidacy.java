@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replica side of a failover election. The replica waits for a delay that grows with the number
- * of siblings ahead of it, requests votes from all masters, and wins with a majority. An election
- * that times out is retried later in a new epoch.
+ * The replica side of a failover election. The replica first waits; each sibling replica with a
+ * greater offset lengthens the delay. It then requests votes from all masters, and wins with a
+ * majority. An election that times out is retried later in a new epoch.
  */
 final class Candidacy {
   private static final Logger LOG = LoggerFactory.getLogger(Candidacy.class);
@@ -116,7 +116,10 @@ final class Candidacy {
     }
   }
 
-  /** Skips the election, because no master would vote for a node that it considers a master. */
+  /**
+   * Resumes this node's forgotten master role if its data is the newest. There is no election,
+   * because the other masters still consider this node a master and would not vote for it.
+   */
   private void resumeIfNewest() {
     OwnPromotion.Role role = known.ownPromotion.toResume(host.offset(), world.now());
     if (role != null && !settings.replicaNoFailover() && host.mayBePromoted()) {
@@ -124,7 +127,9 @@ final class Candidacy {
     }
   }
 
-  /** Writes that the master accepts during the election would be discarded. */
+  /**
+   * Pauses a master that lost data, because writes accepted during the election would be discarded.
+   */
   private void pauseMasterThatLostData(Node master) {
     Link link = master.to();
     // The master's config epoch is known after its first reply.
@@ -196,7 +201,7 @@ final class Candidacy {
   private void askForVotes() {
     known.currentEpoch++;
     epoch = known.currentEpoch;
-    // Vote for itself, so that it cannot vote again in this epoch after its promotion.
+    // Record a vote for this node, so that it cannot vote again in this epoch once promoted.
     known.lastVoteEpoch = epoch;
     needed = known.majority();
     stage = Stage.ASKED;

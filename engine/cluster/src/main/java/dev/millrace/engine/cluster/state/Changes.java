@@ -21,7 +21,7 @@ public final class Changes {
     /** The default: coordinated with the master, so no write is lost. */
     AGREED,
 
-    /** FORCE: needs the other masters' votes, but not the replica's own master. */
+    /** FORCE: needs votes from the other masters, but no cooperation from this replica's master. */
     FORCED,
 
     /** TAKEOVER: needs no agreement from any node. */
@@ -59,7 +59,7 @@ public final class Changes {
     this.slots = slots;
   }
 
-  /** The changes to hash slots and to the config epoch. */
+  /** Returns the subcommands that change hash slots and the config epoch. */
   public SlotChanges slots() {
     return slots;
   }
@@ -98,7 +98,7 @@ public final class Changes {
   /** Forgets a node and ignores gossip about it for {@code cluster-blacklist-ttl}. */
   public void forget(String id) {
     if (known.nodes.find(id) == null && known.nodes.isForgotten(id)) {
-      // Gossip was faster than a tool that sends FORGET to every node.
+      // Already forgotten through gossip, which can outrun a tool that sends FORGET to every node.
       return;
     }
     Node node = known.nodes.require(id, "Unknown node ");
@@ -171,7 +171,10 @@ public final class Changes {
     candidacy.advance();
   }
 
-  /** Makes this slotless master take over the slots of {@code former}, whose keys it holds. */
+  /**
+   * Takes over the slots of {@code former}. This node is a slotless master that already has the
+   * keys.
+   */
   public void succeed(Node former) {
     roles.follow(former);
     failover(Failover.TAKEN);

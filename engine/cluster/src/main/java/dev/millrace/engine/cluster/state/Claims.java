@@ -32,7 +32,9 @@ final class Claims {
     this.durable = durable;
   }
 
-  /** Handles a master's claim to exactly these slots under this config epoch. */
+  /**
+   * Updates slot ownership after a master announces its complete set of slots and its config epoch.
+   */
   void heard(Node master, long epoch, BitSet claimed) {
     Node self = known.self();
     if (master == self || claimed.equals(master.slots)) {
@@ -68,8 +70,8 @@ final class Claims {
   }
 
   /**
-   * Handles the promotion of one of this node's replicas. The election wins a tie in config epoch,
-   * which arises if this node bumped its own epoch while partitioned.
+   * Gives this node's slots to its promoted replica when both have the same config epoch. Such a
+   * tie arises if this node bumped its own epoch while partitioned.
    */
   void promoted(Node successor, long epoch, BitSet claimed) {
     Node self = known.self();
@@ -84,7 +86,8 @@ final class Claims {
   }
 
   /**
-   * Follows the claimant if it has replaced this shard's master; otherwise drops the lost slots.
+   * Becomes a replica of the given master if that node has replaced this shard's master. Otherwise
+   * drops the keys of the lost slots.
    */
   private void settle(Node master, BitSet claimed, BitSet taken, BitSet lost) {
     boolean replaced =
@@ -113,9 +116,9 @@ final class Claims {
   }
 
   /**
-   * Reconciles the slots with the loaded dataset. A slot with local keys is claimed if unassigned.
-   * If another node owns it, it is set to IMPORTING, so that {@code redis-cli --cluster fix} finds
-   * it.
+   * Reconciles slot ownership with the loaded dataset, for each slot that has local keys. An
+   * unassigned slot is claimed. A slot owned by another node is set to IMPORTING, so that {@code
+   * redis-cli --cluster fix} finds it.
    */
   void compareWithKeys() {
     Node self = known.self();

@@ -10,11 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state machine of one cluster node: its view of the other nodes and its part in the cluster
- * protocol.
+ * The state machine of one cluster node: it tracks the other nodes and runs the cluster protocol.
  *
- * <p>Owned by: executor thread, so that slot ownership never changes during a write, and a stalled
- * server stops replying to PINGs.
+ * <p>Owned by: executor thread. As a result, slot ownership never changes during a write, and a
+ * stalled server stops replying to PINGs.
  */
 public final class Cluster {
   private static final Logger LOG = LoggerFactory.getLogger(Cluster.class);
@@ -169,8 +168,8 @@ public final class Cluster {
   }
 
   /**
-   * Handles a packet while a script is busy. A PING gets a reply, so that this node is not
-   * considered dead; its content is ignored, because the next PING repeats it.
+   * Handles a packet while a script is busy. Replies to a PING, so that peers do not consider this
+   * node dead. The PING's content is ignored, because the next PING carries the same information.
    *
    * @return false if the packet must go to {@link #received} after the script
    */
@@ -181,7 +180,8 @@ public final class Cluster {
     switch (packet.type()) {
       case PING -> sender.answer(link);
       case PUBLISH, PUBLISH_TO_SHARD -> packetHandler.take(link, packet);
-      // The offset lacks the script's writes, and the replica will time out before the script ends.
+      // The replication offset does not yet include the script's writes. Waiting is useless too,
+      // because the replica would time out first.
       case HANDOVER -> LOG.warn("Ignoring a manual failover request: a script is busy");
       default -> {
         return false;
@@ -222,7 +222,10 @@ public final class Cluster {
     return known.masterData;
   }
 
-  /** The last step of atomic slot migrations. Call {@link #settle} after using it. */
+  /**
+   * Returns the handler that transfers slot ownership at the end of an atomic migration. Call
+   * {@link #settle} after using it.
+   */
   public Handoffs handoffs() {
     return handoffs;
   }
@@ -232,7 +235,10 @@ public final class Cluster {
     return known.openSlots;
   }
 
-  /** The atomic imports of this replica's stock master. */
+  /**
+   * The atomic slot imports in progress on this replica's master, if that is a Redis or Valkey
+   * server.
+   */
   public MasterImports masterImports() {
     return known.masterImports;
   }
@@ -256,14 +262,14 @@ public final class Cluster {
   }
 
   /**
-   * A fault that may need an operator, and its remedy; empty if there is none. It has no colon,
-   * because client libraries split the lines of CLUSTER INFO at each one.
+   * Describes a fault that may need an operator, with its remedy; empty if there is none. The text
+   * contains no colon, because client libraries split CLUSTER INFO lines at every colon.
    */
   public String fault() {
     return condition.fault();
   }
 
-  /** Whether the slot's owner has an address and serves it, so that a redirect can succeed. */
+  /** Whether a redirect can succeed: the owner has an address and still serves the slot. */
   public boolean isAvailable(int slot, Node owner) {
     return known.isAvailable(slot, owner);
   }
@@ -283,8 +289,9 @@ public final class Cluster {
   }
 
   /**
-   * Runs a callback once a master's slots are certain to stay in its shard despite any crash, or
-   * once its claim has changed and must be checked again.
+   * Runs a callback once no crash can undo the shard's ownership of this master's slots. The
+   * callback also runs if the master's slot claim changes, so the caller must check ownership
+   * again.
    */
   public void whenCertain(Node owner, Runnable then) {
     witnesses.ask(owner, then);

@@ -126,7 +126,8 @@ final class Condition {
         return false;
       }
     }
-    // A restored node is not ready until it knows whether the disowned slots are abandoned.
+    // At startup, wait until every slot that its owner stopped claiming is resolved. This node may
+    // have been restored from a backup, and such slots may be abandoned.
     return state != State.STARTING || known.abandonedSlots.disowned().isEmpty();
   }
 }

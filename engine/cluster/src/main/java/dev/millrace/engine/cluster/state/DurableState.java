@@ -16,7 +16,10 @@ import org.slf4j.LoggerFactory;
 final class DurableState {
   private static final Logger LOG = LoggerFactory.getLogger(DurableState.class);
 
-  /** With this many packets held, the disk has been failing for so long that they are stale. */
+  /**
+   * The maximum number of held packets. By then the disk has failed for so long that they are
+   * stale.
+   */
   private static final int HELD_MAX = 10_000;
 
   private final World world;
@@ -43,7 +46,7 @@ final class DurableState {
     writer.changed();
   }
 
-  /** Records a change that no other node may learn of before it is on disk. */
+  /** Records a change that must be on disk before any other node learns of it. */
   void promised() {
     lastPromise = writer.changed();
   }
@@ -78,7 +81,7 @@ final class DurableState {
     writer.save(writer.changed(), then);
   }
 
-  /** Writes what has changed; called after each event. */
+  /** Saves nodes.conf if the state has changed. Called after each event. */
   void run() {
     writer.writeIfDue();
   }
@@ -88,7 +91,7 @@ final class DurableState {
         content.get(),
         failure -> {
           then.accept(failure);
-          // The end of a write is an event too: held packets must not wait for the next tick.
+          // Start the next write now, so that held packets do not wait for the next tick.
           run();
         });
   }

@@ -5,12 +5,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives this master a new config epoch when another has the same one and a greater ID. Otherwise no
- * node could tell which of them has a slot that both claim.
+ * Resolves config epoch collisions: of two masters with the same epoch, the one with the smaller
+ * node ID takes a new epoch. Otherwise a slot claimed by both would have no clear owner.
  *
- * <p>A master that has been replaced without knowing it would take its slots back with that epoch,
- * and its successor's writes would be lost. So a master with replicas first pings a majority of the
- * masters twice: one that knows a successor sends an UPDATE after its first reply.
+ * <p>A new epoch is dangerous if this master has been replaced without knowing it. It would win its
+ * slots back, and its successor's writes would be lost. So a master with replicas first pings a
+ * majority of the masters twice. Any master that knows of a successor sends an UPDATE between its
+ * two replies.
  */
 final class EpochCollision {
   private static final Logger LOG = LoggerFactory.getLogger(EpochCollision.class);
@@ -54,7 +55,7 @@ final class EpochCollision {
     if (!mustYieldTo(current.other) || current.other.configEpoch != known.self().configEpoch) {
       attempt = null;
     } else if (world.now() - current.startMillis > settings.nodeTimeout()) {
-      // An election may have followed the earliest replies. The next packet begins a new attempt.
+      // The first replies are too old to rule out a failover. The next packet starts a new attempt.
       attempt = null;
     } else if (isConfirmed(current)) {
       resolve(current.other);
@@ -80,7 +81,7 @@ final class EpochCollision {
   }
 
   private boolean isConfirmed(Attempt current) {
-    // Knowledge.size is not counted yet when the first packets after a start arrive.
+    // Count the masters here, because Knowledge.size is not yet computed right after startup.
     long masters = 1 + known.otherVoters().count();
     return 1 + known.otherVoters().filter(current.second::hasAnswered).count() > masters / 2;
   }

@@ -1,13 +1,14 @@
 package dev.millrace.engine.cluster.state;
 
 /**
- * Three consecutive config epochs for one handoff. They are used only after a majority of the
- * masters has heard of them, so every later election has a greater one. Otherwise a master that is
- * partitioned during a handoff could return with a greater epoch than the replica that has replaced
- * it, and take all its slots back with old data.
+ * Reserves three consecutive config epochs for one slot handoff. The epochs are used only after a
+ * majority of the masters has seen them, so every later election gets a greater epoch.
+ *
+ * <p>Without this, a master that is partitioned during a handoff could return with a greater epoch
+ * than its promoted replica. It would then take back all its slots with stale data.
  */
 final class EpochReservation {
-  /** The target claims the slots with this epoch. */
+  /** The epoch with which the migration target claims the slots. */
   final long claim;
 
   private final Knowledge known;
@@ -20,12 +21,12 @@ final class EpochReservation {
     known.heardOf(override(claim));
   }
 
-  /** The source keeps the slots with this epoch if its pause expires. */
+  /** The epoch that the source takes to keep the slots if its write pause expires. */
   static long fence(long claim) {
     return claim + 1;
   }
 
-  /** The epoch with which the target overrides the fence of a failed source. */
+  /** The epoch that the target takes if the source has failed. It outranks {@link #fence}. */
   static long override(long claim) {
     return claim + 2;
   }

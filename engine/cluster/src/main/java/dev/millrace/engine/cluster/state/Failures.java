@@ -40,8 +40,8 @@ final class Failures {
 
   /**
    * Handles a node that lost its address to another node and has been missing for {@code millis}.
-   * Redis never reports such a node, so after the node timeout no quorum is needed. Valkey needs
-   * none at all, but then one outdated nodes.conf causes the failover of a healthy master.
+   * After the node timeout, marks it FAIL without a quorum, because Redis peers never report such a
+   * node. Valkey marks it at once, which lets one outdated nodes.conf fail over a healthy master.
    */
   void displaced(Node node, long millis) {
     if (node.hasFailed() || millis < Math.min(DISPLACED_MILLIS, settings.nodeTimeout())) {

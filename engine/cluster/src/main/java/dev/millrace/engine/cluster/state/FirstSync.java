@@ -1,8 +1,8 @@
 package dev.millrace.engine.cluster.state;
 
 /**
- * Whether this replica has caught up with its master since it started or was given that master.
- * Until then it cannot replace the master, so a rolling restart must not go on.
+ * Tracks whether this replica has caught up at least once since startup or its last change of
+ * master. Until then it cannot replace the master, so a rolling restart must wait.
  */
 final class FirstSync {
   private long targetOffset = Long.MAX_VALUE;
@@ -18,7 +18,7 @@ final class FirstSync {
   void check(Node master, long ownOffset) {
     Link link = master.to();
     if (link != null && link.answers > 0) {
-      // The target does not grow, so a replica with a steady lag reaches it.
+      // Never raise the target offset, so that a replica with a constant lag still reaches it.
       targetOffset = Math.min(targetOffset, master.offset);
       isDone |= ownOffset >= targetOffset;
     }

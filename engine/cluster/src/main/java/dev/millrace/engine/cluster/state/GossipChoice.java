@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Selects the nodes for a packet's gossip section: a random tenth, plus all suspected nodes so that
- * the masters reach a verdict on them quickly.
+ * Selects the nodes for a packet's gossip section: a random 10 % of the cluster, plus all PFAIL
+ * nodes so that the masters agree on failures quickly.
  */
 final class GossipChoice {
   private static final int LEAST = 3;

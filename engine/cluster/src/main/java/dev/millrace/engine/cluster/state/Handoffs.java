@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last step of an atomic slot migration: ownership passes from the source to the target, and at
- * no time do both accept writes.
+ * The last step of an atomic slot migration: slot ownership passes from the source to the target.
+ * The two nodes never accept writes to the slots at the same time.
  *
  * <pre>
  *   target                                       source
@@ -24,22 +24,22 @@ import org.slf4j.LoggerFactory;
  *   accepts writes                  ◄─── any packet that no longer lists them
  * </pre>
  *
- * <p>The {@linkplain EpochReservation reserved epoch} is a fencing token. A source whose pause
- * expires takes a greater epoch before it accepts writes again, so a late claim loses, and the
- * target has acknowledged nothing.
+ * <p>The {@linkplain EpochReservation reserved epoch} is a fencing token. If the write pause
+ * expires, the source takes a greater epoch before accepting writes again. A late claim by the
+ * target then loses, before the target has acknowledged any write.
  *
- * <p>A node takes part in one handoff at a time, and not during a manual failover, because each of
- * them changes its epoch.
+ * <p>A node takes part in only one handoff or manual failover at a time, because both operations
+ * change its epoch.
  *
  * <p>Owned by: executor thread.
  */
 public final class Handoffs {
-  /** The longest pause that one request may ask for. */
+  /** The longest write pause that an importing node may ask for in one request. */
   public static final long PAUSE_MILLIS_MAX = 1_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(Handoffs.class);
 
-  /** How a claim has ended. */
+  /** The result of the target's attempt to take ownership of the slots. */
   public enum Outcome {
     OWNED,
     /** Another master has the slots under a greater epoch. */
@@ -81,10 +81,10 @@ public final class Handoffs {
         || (incoming != null && incoming.slots.get(slot));
   }
 
-  // The source
+  // Methods that run on the migration source
 
   /**
-   * Pauses writes to slots of this node, or extends the importer's pause.
+   * Pauses writes to the given slots for an importing node, or extends its existing pause.
    *
    * @param importer identifies the importer's connection
    */
@@ -110,7 +110,7 @@ public final class Handoffs {
     }
   }
 
-  /** Extends the importer's pause. From now on it may claim the slots with this epoch. */
+  /** Extends the write pause, and allows the importing node to claim the slots with this epoch. */
   public void reserve(long importer, long epoch, long millis) {
     SlotExport export = exportTo(importer);
     if (export == null) {
@@ -120,7 +120,7 @@ public final class Handoffs {
     export.extend(world.now() + Math.min(millis, PAUSE_MILLIS_MAX));
   }
 
-  /** Ends the importer's pause, if it has one. */
+  /** Ends the write pause requested by this importing node, if any. */
   public void resume(long importer) {
     SlotExport export = exportTo(importer);
     if (export != null) {
@@ -137,33 +137,33 @@ public final class Handoffs {
     resumeWrites.run();
   }
 
-  // The target
+  // Methods that run on the migration target
 
-  /** Begins to reserve the epochs for a handoff, and returns the one for the claim. */
+  /** Starts reserving config epochs for a handoff. Returns the epoch for claiming the slots. */
   public long reserveEpochs() {
     reservation = new EpochReservation(known, sender);
     reservation.announce();
     return reservation.claim;
   }
 
-  /** Whether a majority of the masters has heard of the latest reservation, which is unused. */
+  /** Whether there is an unused epoch reservation that a majority of the masters has seen. */
   public boolean hasEpochs() {
     return reservation != null && reservation.isGranted();
   }
 
   /**
-   * Whether all replicas have acknowledged an offset. Failed ones count too, because one that comes
-   * back can be promoted.
+   * Whether all replicas have acknowledged an offset. This includes failed replicas, because they
+   * can return and be promoted.
    */
   public boolean isReplicated(long offset) {
     return host.replicasAt(offset) >= known.self().replicas().size();
   }
 
   /**
-   * Claims slots whose keys are all here. Writes to them wait until the outcome is known.
+   * Claims ownership of fully imported slots. Writes to the slots wait until the outcome is known.
    *
-   * @param copiedOffset where the copy ends in this node's replication stream
-   * @return false if nothing was claimed, and {@code then} will not be called
+   * @param copiedOffset the end of the imported data in this node's replication stream
+   * @return false if nothing was claimed; {@code then} is not called in that case
    */
   public boolean claim(BitSet slots, Node source, long copiedOffset, Consumer<Outcome> then) {
     Node self = known.self();
@@ -213,7 +213,7 @@ public final class Handoffs {
     resumeWrites.run();
   }
 
-  // Source and target
+  // Methods that run on both source and target
 
   /** Runs a replica's request for a manual failover after the current handoff. */
   void postpone(Runnable failover) {

@@ -25,10 +25,16 @@ final class Handover {
   private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
   private static final long LIMIT_MILLIS = 5_000;
 
-  /** The master's extra pause, which allows for clock drift and for learning of its successor. */
+  /**
+   * Extra time for which the master stays paused, to allow for clock drift and for news of the
+   * promotion to arrive.
+   */
   private static final long GRACE_MILLIS = 1_000;
 
-  /** The maximum age of a reply. A restarted master accepts no writes for two seconds. */
+  /**
+   * How long a reply proves that the master is paused. This is less than the two seconds for which
+   * a restarted master refuses writes.
+   */
   private static final long FRESH_MILLIS = 1_800;
 
   private enum Stage {
@@ -48,7 +54,7 @@ final class Handover {
   private long masterOffset;
   private long pauseConfirmedMillis;
 
-  /** The replica's master, or the master's successor. */
+  /** The other node in the failover: the master, or the replica that will replace it. */
   private @Nullable Node partner;
 
   Handover(World world, Host host, Sender sender) {
@@ -138,8 +144,9 @@ final class Handover {
   }
 
   /**
-   * Whether this replica has caught up. Until its link is up, its offset may belong to another
-   * master's stream. A silent link is no obstacle: an idle master sends only a rare PING.
+   * Whether this replica has reached the paused master's offset. The replication link must be up,
+   * or the local offset could refer to another master. Recent traffic is not required, because an
+   * idle master sends only occasional PINGs.
    */
   private boolean isCaughtUp() {
     return host.offset() >= masterOffset && host.isLinkUp();

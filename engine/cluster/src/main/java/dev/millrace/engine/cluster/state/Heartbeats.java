@@ -58,9 +58,9 @@ final class Heartbeats {
   }
 
   /**
-   * Sends one MEET to a peer that replies but does not connect back, because after CLUSTER FORGET
-   * it ignores gossip about this node. If no peer connects, this node is still forgotten and must
-   * not rejoin.
+   * Sends one MEET to a peer that replies but does not connect back. Such a peer is ignoring gossip
+   * about this node after CLUSTER FORGET. Sends nothing if there are no inbound links at all,
+   * because then the whole cluster has forgotten this node and it must not rejoin.
    */
   private void introduceSelf(Node node) {
     Link link = node.to();

@@ -18,7 +18,7 @@ public interface Host {
   /** The age of this replica's data in milliseconds; negative if unknown or to be ignored. */
   long ageOfData();
 
-  /** Why a planned failover should not hand over to this replica now; null if it may. */
+  /** The reason why this replica is not ready for a planned failover, or null if it is ready. */
   @Nullable String handoverObstacle();
 
   /** Whether this replica's dataset matches its offset and can be served in full. */
@@ -43,12 +43,12 @@ public interface Host {
   long keys(int slot);
 
   /**
-   * Called when a slot has moved to another master. Its local keys become copies, which are deleted
-   * once they can no longer be needed.
+   * Called when a slot has moved to another master. The slot's local keys are kept as leftover
+   * copies, and deleted once that is safe.
    */
   void drop(int slot);
 
-  /** Immediately deletes any copies of a slot's keys, because new keys will replace them. */
+  /** Immediately deletes any leftover keys of a slot, because new keys will replace them. */
   void forgetCopies(int slot);
 
   /** Deletes all keys. */

@@ -4,8 +4,8 @@ import dev.millrace.engine.cluster.wire.NodeFlag;
 import java.util.stream.Stream;
 
 /**
- * A node's view of its cluster: nodes, slots and epochs. Each epoch belongs to one master, usually
- * by election, and the claim with the greater epoch wins a slot.
+ * A node's view of its cluster: nodes, slots and epochs. Each epoch belongs to one master, which
+ * usually won it in an election. If two masters claim a slot, the greater epoch wins.
  */
 final class Knowledge {
   final Nodes nodes;
@@ -17,7 +17,10 @@ final class Knowledge {
   final OpenSlots openSlots;
   final MasterImports masterImports = new MasterImports();
 
-  /** An import is unconfirmed: a greater epoch would defeat its fencing ({@link Handoffs}). */
+  /**
+   * True while a slot import awaits confirmation. This node must not raise its epoch meanwhile,
+   * because that would defeat the fencing in {@link Handoffs}.
+   */
   boolean hasReservedEpoch;
 
   /** The greatest epoch seen from any node. */
@@ -71,7 +74,7 @@ final class Knowledge {
     self().configEpoch = currentEpoch;
   }
 
-  /** Takes a reserved epoch for this node, unless it has a greater one. */
+  /** Raises this node's config epoch to at least the given reserved epoch. */
   void raiseEpochTo(long epoch) {
     heardOf(epoch);
     self().configEpoch = Math.max(self().configEpoch, epoch);
@@ -88,7 +91,7 @@ final class Knowledge {
     return owner.shard() == self().shard();
   }
 
-  /** Whether the slot's owner has an address and serves it, so that a redirect can succeed. */
+  /** Whether a redirect can succeed: the owner has an address and still serves the slot. */
   boolean isAvailable(int slot, Node owner) {
     return owner == self() || (owner.hasAddress() && !abandonedSlots.contains(slot));
   }

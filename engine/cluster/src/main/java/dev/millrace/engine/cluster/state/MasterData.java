@@ -6,11 +6,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether this replica holds its master's data, and whether that master has lost some of it.
+ * Tracks whether this replica has synced with its master, and whether the master has since lost
+ * data.
  *
- * <p>A replica can also be ahead of its master because a failover has discarded writes, and must
- * then roll back. The config epoch tells the two cases apart: a promotion raises it, and a restart
- * does not. So nodes.conf stores the master's config epoch at the last sync.
+ * <p>A replica can be ahead of its master for two reasons. Either the master lost data in a
+ * restart, or a failover discarded writes and the replica must roll back. Only a failover raises
+ * the config epoch, so nodes.conf stores the master's config epoch as of the last sync.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,18 +21,24 @@ public final class MasterData {
   /** The result of comparing the master's data with this replica's. */
   public enum Finding {
     INTACT,
-    /** The master has the same history but a smaller offset. */
+    /** The master has the same replication history as this replica, but a smaller offset. */
     BEHIND,
-    /** The master has lost part of the stream, and has since written more than it lost. */
+    /**
+     * The master lost the end of its replication stream, and has since written past this replica's
+     * offset.
+     */
     DIVERGED,
-    /** The master has an unrelated stream, and few keys. */
+    /** The master has an unrelated replication history and few keys. */
     EMPTIED
   }
 
-  /** Whether the master remembers its promotion. It does not if its nodes.conf is too old. */
+  /**
+   * Whether the master knows that it was promoted. A restart with an old nodes.conf makes it
+   * forget.
+   */
   private enum Promotion {
     REMEMBERED,
-    /** One packet proves nothing, because it may have been sent before the promotion. */
+    /** The master reports being a replica, but that packet may predate the promotion. */
     DOUBTED,
     FORGOTTEN
   }
@@ -96,8 +103,9 @@ public final class MasterData {
   }
 
   /**
-   * For a shard that was restored as a whole, in which no replica has synced with the master. A
-   * node that is down may have newer data, and would have to discard it after an election.
+   * Whether this replica has the newest data in its shard. Used after a restore of the whole shard,
+   * when no replica has synced yet. Every node must have been heard from, because an election would
+   * discard any newer data on a node that is down.
    */
   private boolean hasNewestData() {
     Node self = nodes.self();
@@ -109,20 +117,24 @@ public final class MasterData {
         && master.slots.stream().anyMatch(slot -> host.keys(slot) > 0);
   }
 
-  /** Also true for nodes that have the roles from before the failover. */
+  /**
+   * Whether a node is in this shard, even if it still reports its role from before the failover.
+   */
   private boolean isOfThisShard(Node node) {
     return node.master() == nodes.self() || node.shardId().equals(nodes.self().shardId());
   }
 
-  /** Empty until the dataset comes from the current master. */
+  /**
+   * The master's config epoch at the last sync; empty until the first sync with the current master.
+   */
   OptionalLong syncedEpoch() {
     return syncedEpoch;
   }
 
   /**
-   * Whether the master has lost data that this replica must keep. A replica that has missed a
-   * promotion wins no votes under the old epoch, and the result changes once it learns the new
-   * epoch.
+   * Whether the master has lost data that this replica must keep. May be wrongly true if this
+   * replica has missed a promotion. That is harmless: the replica wins no votes with the old epoch,
+   * and the result is corrected once it learns the new epoch.
    */
   boolean isLostByMaster() {
     Node master = nodes.self().master();
@@ -133,14 +145,17 @@ public final class MasterData {
     };
   }
 
-  /** True only once for each loss: a replica that cannot win must not block its master's writes. */
+  /**
+   * Whether to pause writes on a master that lost data. True only once per loss, so that a replica
+   * that cannot win the election does not keep blocking writes.
+   */
   boolean shouldPauseMaster() {
     boolean isDue = isLostByMaster() && mustReplaceMaster() && !pauseRequested;
     pauseRequested |= isDue;
     return isDue;
   }
 
-  /** Records the outcome of a check of a master, and returns whether to refuse the sync. */
+  /** Records the result of checking the master's data, and returns whether to refuse the sync. */
   public boolean checked(String masterId, Finding found) {
     Node master = nodes.self().master();
     boolean wasLost = isLostByMaster();
@@ -160,23 +175,28 @@ public final class MasterData {
     return isLostByMaster();
   }
 
-  /** Whether the master claims to be a replica, so that its data may be older than this one's. */
+  /**
+   * Whether the master reports being a replica, in which case its data may be older than the local
+   * data.
+   */
   public boolean isMasterInDoubt() {
     return promotion != Promotion.REMEMBERED || nodes.self().shard().isReplica();
   }
 
   /**
-   * Whether a master with an unrelated history may now be serving another shard. Only the cluster
-   * bus reveals that, and the replication link may connect first.
+   * Whether the master may have moved to another shard, which would explain an unrelated
+   * replication history. Only the cluster bus reveals such a move, and the replication link may
+   * connect before the bus does.
    */
   public boolean mayHaveLeftShard() {
     return hasOrphanedKeys() || (syncedEpoch.isPresent() && nodes.self().shard().heardMillis == 0);
   }
 
   /**
-   * Whether the master has left slots without an owner, whose keys may now exist only here. It has
-   * become a replica, or it serves other slots. Either happens after a master has restarted with a
-   * nodes.conf from before its promotion, when its former master has joined another shard.
+   * Whether this replica has keys in slots that its master has abandoned. Those keys may exist
+   * nowhere else. The master has either become a replica or now serves other slots. This happens
+   * when a promoted node restarts with an old nodes.conf and follows its former master into another
+   * shard.
    */
   boolean hasOrphanedKeys() {
     Node master = nodes.self().master();

@@ -10,13 +10,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The unfinished atomic imports of this replica's Redis or Valkey master. Their keys arrive as
- * ordinary writes, and are a partial copy that a promoted replica must delete.
+ * Tracks the atomic slot imports in progress on this replica's Redis or Valkey master. Imported
+ * keys reach the replica as ordinary writes. If the replica is promoted mid-import, it must delete
+ * this partial copy.
  *
- * <p>Only slots that the master has announced count. Keys in any other foreign slot may have come
- * by MIGRATE, which a Redis master does not announce, and then exist nowhere else.
+ * <p>Only imports that the master has announced are tracked. Keys in other unowned slots may have
+ * arrived by MIGRATE, which a Redis master does not announce. Such keys exist nowhere else.
  *
- * <p>nodes.conf carries them across a restart, and the master's RDB across a full sync.
+ * <p>The tracked imports are restored from nodes.conf after a restart, and from the master's RDB
+ * after a full sync.
  *
  * <p>Owned by: executor thread.
  */
@@ -71,7 +73,7 @@ public final class MasterImports {
 
   private void started(String id, String ranges) {
     BitSet slots = slotsIn(ranges);
-    // A slot is in one import at a time, which also bounds the map.
+    // Drop overlapping imports: a slot has one import at a time. This also limits the map's size.
     slotsByImport.values().removeIf(other -> other.isEmpty() || other.intersects(slots));
     // The ID becomes part of a variable name in nodes.conf.
     if (id.matches("\\w+")) {
@@ -96,7 +98,7 @@ public final class MasterImports {
     slotsByImport.clear();
   }
 
-  /** One variable of nodes.conf for each slot range, with its value. */
+  /** Formats the imports as nodes.conf variables, one per slot range. */
   List<String> variables() {
     List<String> all = new ArrayList<>();
     slotsByImport.forEach((id, slots) -> {

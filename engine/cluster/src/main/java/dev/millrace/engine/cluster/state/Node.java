@@ -51,10 +51,13 @@ public final class Node {
 
   long offset;
 
-  /** The node owns slots, but its last packet showed the replica role from before its promotion. */
+  /**
+   * True if the node was promoted and owns slots, but its last packet reported its old replica
+   * role.
+   */
   boolean deniesPromotion;
 
-  /** The node was learned from gossip and has not connected to us yet. */
+  /** True if the node was discovered through gossip and has not connected to us yet. */
   boolean needsIntroduction;
 
   Dialect dialect = Dialect.UNKNOWN;
@@ -87,7 +90,7 @@ public final class Node {
     id = real;
   }
 
-  /** {@link Address#UNKNOWN} while another node has its last address. */
+  /** The node's address, or {@link Address#UNKNOWN} if a different node has taken that address. */
   public Address address() {
     return hasAddress() ? address : Address.UNKNOWN;
   }
@@ -105,7 +108,7 @@ public final class Node {
     return !flags.contains(NodeFlag.NO_ADDRESS);
   }
 
-  /** Empty if the node has not announced one. */
+  /** The node's announced host name, or empty if there is none. */
   public String hostname() {
     return profile.hostname();
   }
@@ -119,7 +122,7 @@ public final class Node {
     profile = announced;
   }
 
-  /** The ID of its shard, which survives failovers. */
+  /** The ID of the node's shard. The ID stays the same across failovers. */
   public String shardId() {
     Node owner = shard();
     return owner.shardId.isEmpty() ? owner.id : owner.shardId;
@@ -175,7 +178,7 @@ public final class Node {
     return master;
   }
 
-  /** The master of the node's shard, which stands for the shard. */
+  /** Returns the master of the node's shard. Callers use that master to identify the shard. */
   Node shard() {
     return master == null ? this : master;
   }

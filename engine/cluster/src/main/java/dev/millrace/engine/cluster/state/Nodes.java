@@ -16,10 +16,10 @@ public final class Nodes {
   private final Map<String, Node> byId = new LinkedHashMap<>();
   private final List<Node> all = new ArrayList<>();
 
-  // By node ID: the time until which gossip must not add the node again.
+  // Maps each forgotten node's ID to the time until which gossip must not add the node again.
   private final Map<String, Long> forgotten = new HashMap<>();
 
-  // By node ID: the time until which bans gossiped by other nodes are ignored.
+  // Maps each readmitted node's ID to the time until which gossiped bans on the node are ignored.
   private final Map<String, Long> readmitted = new HashMap<>();
   private @Nullable Node self;
 
@@ -46,7 +46,7 @@ public final class Nodes {
     return Collections.unmodifiableList(all);
   }
 
-  /** A snapshot, for callers that add or remove nodes while iterating. */
+  /** Returns a copy of the node list, for callers that add or remove nodes while iterating. */
   List<Node> copy() {
     return List.copyOf(all);
   }
@@ -57,9 +57,9 @@ public final class Nodes {
   }
 
   /**
-   * The node that a command names.
+   * Looks up a node by ID, or throws a command error.
    *
-   * @param unknown the text of the error before the ID, if there is no such node
+   * @param unknown the error text that precedes the ID
    */
   Node require(String id, String unknown) {
     Node node = find(id);
@@ -103,8 +103,8 @@ public final class Nodes {
   }
 
   /**
-   * Keeps gossip from adding this ID again. A ban is never extended, or it would circulate for
-   * ever.
+   * Blacklists a node ID so that gossip cannot add it again. An existing ban is never extended, or
+   * nodes would keep renewing each other's bans forever.
    */
   void ban(String id, long seconds) {
     if (!isForgotten(id) && seconds > 0) {
@@ -113,7 +113,10 @@ public final class Nodes {
     }
   }
 
-  /** Lifts the ban on a node that was met again, and ignores gossiped bans for {@code seconds}. */
+  /**
+   * Lifts a node's ban after a new CLUSTER MEET, and ignores gossiped bans on it for {@code
+   * seconds}.
+   */
   void readmit(String id, long seconds) {
     if (forgotten.remove(id) != null) {
       readmitted.put(id, world.now() + seconds * 1000);
@@ -129,7 +132,7 @@ public final class Nodes {
     forgotten.clear();
   }
 
-  /** The forgotten IDs, with the whole seconds for which they stay banned. */
+  /** Returns the remaining ban time of each forgotten node ID, in whole seconds. */
   Map<String, Long> forgotten() {
     Map<String, Long> seconds = new TreeMap<>();
     forgotten.forEach((id, until) -> seconds.put(id, (until - world.now()) / 1000));

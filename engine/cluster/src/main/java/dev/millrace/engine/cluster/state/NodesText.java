@@ -12,7 +12,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The text format of CLUSTER NODES and of nodes.conf, which adds a line with the epochs.
+ * Reads and writes the text format of CLUSTER NODES and nodes.conf. The file has an extra line with
+ * the epochs.
  *
  * <pre>
  *   id ip:port@busport[,hostname] flags master|- ping-sent pong-received epoch connected|disconnected
@@ -21,17 +22,18 @@ import java.util.stream.Collectors;
  *       [masterImport:id:first last] …
  * </pre>
  *
- * <p>In the file, {@code name=value} fields may follow the host name, as in Redis 7.2: the shard ID
- * and the second client port. Others are ignored. A replica adds the variables of {@link
- * MasterData} and {@link MasterImports}. Redis, Valkey and earlier releases skip unknown variables,
- * the latter only if the value is a number.
+ * <p>In the file, {@code name=value} fields may follow the host name, as in Redis 7.2. Only the
+ * shard ID and the second client port are read. A replica adds the variables of {@link MasterData}
+ * and {@link MasterImports}. Redis and Valkey skip unknown variables. Earlier Millrace releases
+ * skip them only if the value is a number.
  */
 public final class NodesText {
   private static final int FIELDS_MIN = 8;
 
   /**
-   * Marks slots that their recorded owner no longer claims. Without it they would count under that
-   * owner's newer epoch, and this node would send a wrong UPDATE to their real owner.
+   * Prefix of the nodes.conf variables that list slots no longer claimed by their recorded owner.
+   * Without these variables, a restarted node would apply the recorded owner's newer epoch to those
+   * slots, and send a wrong UPDATE to the real owner.
    */
   private static final String UNCLAIMED = "unclaimed:";
 
@@ -68,15 +70,15 @@ public final class NodesText {
     return out.append('\n').toString();
   }
 
-  /** The lines of all nodes, with the addresses that nodes use. */
+  /** Formats one line per node, using the addresses known on the cluster bus. */
   public String all() {
     return all(NodesText::busEndpoint);
   }
 
   /**
-   * The lines of all nodes.
+   * Formats one line per node.
    *
-   * @param endpoint the {@code ip:port} of a node, as the reader is to see it
+   * @param endpoint returns the {@code ip:port} to show for a node
    */
   public String all(Function<Node, String> endpoint) {
     StringBuilder out = new StringBuilder();
@@ -84,7 +86,7 @@ public final class NodesText {
     return out.toString();
   }
 
-  /** The line of one node, without the newline. */
+  /** Formats the line for one node, without the newline. */
   public String line(Node node, String endpoint) {
     StringBuilder out = new StringBuilder();
     append(out, node, endpoint);
@@ -102,7 +104,8 @@ public final class NodesText {
   }
 
   /**
-   * Saves the last address even if another node has taken it, so that it is tried after a restart.
+   * Appends a node's nodes.conf line. The line keeps the last known address even if another node
+   * has taken it, so that the address is tried again after a restart.
    */
   private void appendToFile(StringBuilder out, Node node) {
     Address last = node.lastAddress();
@@ -305,7 +308,7 @@ public final class NodesText {
     throw new NodesFileException("unknown node flag " + word);
   }
 
-  /** {@code [93->-id]} or {@code [93-<-id]}. */
+  /** Parses a migrating slot, {@code [93->-id]}, or an importing slot, {@code [93-<-id]}. */
   private void readMove(String word, World world) throws NodesFileException {
     int arrow = word.indexOf('-');
     if (arrow < 0 || word.length() < arrow + 4 || !word.endsWith("]")) {

@@ -17,11 +17,11 @@ public final class OpenSlots {
   private final Nodes nodes;
   private final SlotTable slots;
 
-  // The states of this node's master: the ID of the other node, by slot.
+  // The master's MIGRATING and IMPORTING slots, each mapped to the ID of the target or source node.
   private final Map<Integer, String> migrating = new TreeMap<>();
   private final Map<Integer, String> importing = new TreeMap<>();
 
-  /** For each promoted node, the ID of the master that it followed. */
+  /** Maps each promoted node's ID to the ID of its former master. */
   private final Map<String, String> predecessors = new HashMap<>();
 
   OpenSlots(Nodes nodes, SlotTable slots) {
@@ -83,7 +83,7 @@ public final class OpenSlots {
   }
 
   /**
-   * Called when a master claims slots. If it has replaced a node, it inherits that node's
+   * Called when a master claims slots. A newly promoted master inherits its predecessor's
    * migrations.
    */
   void claimedBy(Node master) {

@@ -8,18 +8,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that this node was promoted after its nodes.conf was written: it has started as a
- * replica, but the cluster considers it the master. Its followers reveal that, because a replica's
- * packets carry its master's config epoch and slots.
+ * Detects that this node has restarted with a nodes.conf from before its promotion. It runs as a
+ * replica, but the cluster considers it the master. Its replicas reveal this, because a replica's
+ * packets carry the master's config epoch and slots.
  *
- * <p>The node with the newest data becomes the master: this node by resuming the role, or a
- * follower by an election ({@link MasterData}).
+ * <p>The node with the newest data becomes the master. Either this node resumes the role, or a
+ * replica wins an election ({@link MasterData}).
  */
 final class OwnPromotion {
-  /** Allows for packets that were sent before a role change. */
+  /** The delay before resuming the master role, in case the packets predate a role change. */
   private static final long DOUBT_MILLIS = 3_000;
 
-  /** The role that a follower attributes to this node. */
+  /** This node's config epoch and slots, as reported by one of its replicas. */
   record Role(long configEpoch, BitSet slots) {}
 
   private final Nodes nodes;
@@ -30,7 +30,10 @@ final class OwnPromotion {
     this.nodes = nodes;
   }
 
-  /** Called first for each packet of a known node. */
+  /**
+   * Checks whether a packet's sender treats this node as its master. Runs before other packet
+   * handling.
+   */
   void heard(Node from, Header header, long nowMillis) {
     Node self = nodes.self();
     Node master = self.master();
@@ -65,8 +68,8 @@ final class OwnPromotion {
   }
 
   /**
-   * The role to resume, once all other nodes of the shard follow this one and none has more data;
-   * otherwise null.
+   * Returns the master role to resume, or null if that is not safe yet. All other nodes of the
+   * shard must follow this node, and none may have a greater offset.
    */
   @Nullable Role toResume(long ownOffset, long nowMillis) {
     Node self = nodes.self();

@@ -97,7 +97,8 @@ final class PacketHandler {
   }
 
   /**
-   * Handles a packet from this node itself: it met itself, or now has another node's old address.
+   * Handles a packet that this node sent to itself, after a MEET with its own address or after
+   * taking over another node's old address.
    */
   private void takeOwn(Link link, PacketType type) {
     Node stranger = link.node();
@@ -123,9 +124,11 @@ final class PacketHandler {
   private void noteProgress(Node from, Link link, Packet packet) {
     Header header = packet.header();
     known.heardOf(header.currentEpoch());
-    // Until a forgotten promotion is resolved, the former master holds this shard's slots here.
+    // Ignore the epoch if the sender reports a promotion that this node has forgotten. Until that
+    // is resolved, the local slot table keeps the former master as the owner.
     if (header.configEpoch() > from.configEpoch && !known.ownPromotion.isToldBy(from)) {
-      // A replica sends its master's epoch, which must not count for slots that it has lost.
+      // A replica sends its master's epoch. Update its role first, so that the epoch is not applied
+      // to slots that the sender used to own.
       if (!header.master().isEmpty()) {
         followSuccessor(from, header);
         takeRole(from, header);
@@ -142,7 +145,8 @@ final class PacketHandler {
   }
 
   /**
-   * If this replica's master now follows a sibling, the sibling may have forgotten its promotion.
+   * Treats a sibling replica as the new master if this node's master now follows it. The sibling
+   * may have forgotten its promotion, and then would not announce it.
    */
   private void followSuccessor(Node from, Header header) {
     Node successor = known.nodes.find(header.master());
@@ -279,7 +283,7 @@ final class PacketHandler {
     known.nodes.add(stranger);
   }
 
-  /** Gives a node that was met its real ID; false if the link has been closed instead. */
+  /** Gives a node in handshake its real ID. Returns false if the link has been closed instead. */
   private boolean completeHandshake(Link link, @Nullable Node from, Header header) {
     Node asked = link.node();
     if (asked == null || asked.isKnown()) {
@@ -318,13 +322,14 @@ final class PacketHandler {
       }
       deciders.claims.correct(from, header.configEpoch(), header.slots());
     } else if (owner == from) {
-      // An older epoch means a delayed packet, or a restored master that will never send a newer
-      // one.
+      // A packet with an older epoch may be delayed. Trust it only if the slots are abandoned,
+      // because a master restored from a backup never sends a newer epoch.
       if (header.configEpoch() == from.configEpoch || known.abandonedSlots.hasAnyOf(from)) {
         known.slots.claimedAll(from);
       }
     } else if (owner.hasSlots() && header.configEpoch() < owner.configEpoch) {
-      // A restored master tells its replicas an old epoch, under which they would get no votes.
+      // Correct the replica: a restored master gave it an old epoch, with which it would get no
+      // votes.
       sender.correct(from, owner);
     }
     if (header.configEpoch() == self.configEpoch) {

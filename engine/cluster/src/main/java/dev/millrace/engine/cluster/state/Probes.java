@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Searches for missing nodes that may be unable to find this one: at the address that another node
- * took from them, and at the one that this node had before its restart. Without that, two nodes
- * that exchange their addresses would each connect only to itself.
+ * Searches for missing nodes after address changes. It probes each missing node's last known
+ * address, and this node's own address from before the restart. Without probes, two nodes that swap
+ * addresses would each connect only to itself.
  *
- * <p>A probe is one PING. A member of the cluster learns this node's address from it and connects.
- * Any other node only answers, so that two clusters never merge.
+ * <p>A probe is one PING. A member of the cluster learns this node's address from the PING and
+ * connects back. Any other node only replies, so two clusters never merge.
  */
 final class Probes {
   private static final long INTERVAL_MILLIS = 1_000;
@@ -67,7 +67,7 @@ final class Probes {
     }
   }
 
-  /** A second link to a node would replace the first. */
+  /** Whether a link to this address already exists. A probe would replace that link on the peer. */
   private boolean isInUse(Address address) {
     return known.nodes.all().stream()
         .anyMatch(node -> node.to() != null && node.address().equals(address));

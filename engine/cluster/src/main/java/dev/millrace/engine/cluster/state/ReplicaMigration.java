@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replica migration: an orphaned master gets a replica from a master with the most replicas. The
- * candidate with the smallest ID moves.
+ * Replica migration: moves a replica from the master with the most replicas to a master that has
+ * none left. Among the eligible replicas, the one with the smallest node ID moves.
  */
 final class ReplicaMigration {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaMigration.class);

@@ -16,9 +16,10 @@ final class RestoredPeers {
   private RestoredPeers() {}
 
   /**
-   * Whether a master claims to be a replica although no failover has replaced it. Believing it
-   * would leave the slots without an owner, and its replicas unable to stand for them. After a real
-   * failover its config epoch has grown, and it has already been made a replica without slots.
+   * Whether a master reports being a replica although no failover has replaced it. Accepting that
+   * report would leave the slots without an owner, and no replica could be elected to serve them.
+   * After a real failover, the node has a greater config epoch and is already recorded as a replica
+   * without slots.
    *
    * @param followed the master that the header names, if it is known
    */
@@ -34,7 +35,10 @@ final class RestoredPeers {
     return isSameShard && forgottenSlots(from, header) > 0;
   }
 
-  /** The fault text, with its remedy, for a master that has forgotten its promotion. */
+  /**
+   * Returns the fault message and remedy for a master that restarted with a pre-promotion
+   * nodes.conf.
+   */
   static String forgottenPromotion(Node master) {
     return "Master "
         + master.id()
@@ -43,7 +47,8 @@ final class RestoredPeers {
   }
 
   /**
-   * Checks only a link's first packet, because later ones can be reordered across the two links.
+   * Warns if a master has restarted with an old nodes.conf. Call this only for a link's first
+   * packet, because later packets can be reordered between the inbound and outbound links.
    */
   static void check(Node from, Header header) {
     int slots = forgottenSlots(from, header);
@@ -58,7 +63,10 @@ final class RestoredPeers {
     }
   }
 
-  /** Counts the node's slots that it disowns in a packet with an outdated config epoch. */
+  /**
+   * Counts the slots that the sender owns but does not claim. Returns 0 unless its epoch is
+   * outdated.
+   */
   static int forgottenSlots(Node from, Header header) {
     if (header.configEpoch() >= from.configEpoch) {
       return 0;
@@ -67,7 +75,8 @@ final class RestoredPeers {
     if (header.master().isEmpty()) {
       forgotten.andNot(header.slots());
     } else {
-      // An emptied master may follow one with a lower epoch, but that one has other slots.
+      // A master that gave away all its slots may validly follow a master with a lower epoch. The
+      // header then lists different slots, so count only the overlap.
       forgotten.and(header.slots());
     }
     return forgotten.cardinality();

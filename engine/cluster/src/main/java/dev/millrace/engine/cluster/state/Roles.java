@@ -117,8 +117,9 @@ final class Roles {
   }
 
   /**
-   * Resumes the master role that the cluster already attributes to this node. It claims nothing
-   * new, so it needs no votes, and like any restarted master it waits before it accepts writes.
+   * Becomes master again after restarting with a pre-promotion nodes.conf. No votes are needed,
+   * because the cluster already considers this node the master. Like any restarted master, the node
+   * waits before accepting writes.
    */
   void resume(OwnPromotion.Role role) {
     LOG.warn("Resuming the master role that nodes.conf lacks: no replica has newer data");
@@ -143,7 +144,8 @@ final class Roles {
     LOG.info("Promoted to master in place of {}, with configEpoch {}", old, self.configEpoch);
     BitSet inherited = known.slots.of(old);
     if (known.masterData.hasOrphanedKeys()) {
-      // The slots that the old master claims now belong to another shard.
+      // The old master has moved to another shard, so do not inherit the slots that it claims
+      // there.
       inherited.andNot(known.slots.claimedBy(old));
     }
     isMaster(self);

@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tracks which nodes have replied to a PING sent after the roll call began. Such a node has seen
- * the current epoch as of that start, and its reply is more recent.
+ * Tracks which nodes have replied to a PING sent after this object was created. Such a node has
+ * seen the epoch that was current at creation, and its reply cannot predate the creation.
  */
 final class RollCall {
   private record Ping(Link link, long number) {}

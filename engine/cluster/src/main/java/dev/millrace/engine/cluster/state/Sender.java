@@ -70,9 +70,9 @@ final class Sender {
   }
 
   /**
-   * Pings a node unless a PING is pending, because another would reset its timeout.
+   * Pings a node unless a PING is pending, because a second PING would restart the timeout.
    *
-   * @return the link that it was sent on; null if none was sent
+   * @return the link used, or null if no PING was sent
    */
   @Nullable Link pingUnlessPending(Node node) {
     Link link = node.to();
@@ -93,7 +93,7 @@ final class Sender {
     Dialect dialect = peer == null ? Dialect.UNKNOWN : peer.dialect;
     Address address = settings.announced();
     if (dialect == Dialect.REDIS_7_0 && !settings.busUsesTls()) {
-      // Such a peer takes any second port for the plain one.
+      // Omit the TLS port, because Redis 7.0 assumes that a second port is the plaintext port.
       address = new Address(address.ip(), address.port(), 0, address.busPort());
     }
     Extensions extensions =
@@ -150,7 +150,7 @@ final class Sender {
     send(master.to(), PacketType.HANDOVER, NOTHING, false);
   }
 
-  /** Passes a message on to all nodes, or to those of this shard. */
+  /** Forwards a Pub/Sub message to all nodes, or only to the nodes of this shard. */
   void publish(Body.Message message, boolean toShard) {
     if (!toShard) {
       toAll(PacketType.PUBLISH, message, false);
@@ -186,7 +186,8 @@ final class Sender {
   }
 
   private void send(Link link, PacketType type, byte[] packet) {
-    // L7: checked for each packet, because publishers can fill the heap between two ticks.
+    // Check the queue limit on every packet: publishers can fill the heap between two ticks (law
+    // L7).
     if (link.unsentBytes() > settings.queuedBytesMax()) {
       LOG.warn(
           "Freeing the cluster bus link to {}: {} bytes are unsent, so its queued messages are dropped",

@@ -35,7 +35,7 @@ public interface Settings {
   /** The names and client addresses that this node announces. */
   Profile profile();
 
-  /** {@code tls-cluster}. */
+  /** Whether the cluster bus uses TLS ({@code tls-cluster}). */
   boolean busUsesTls();
 
   /** A hard limit on bytes queued for one node, regardless of {@link #linkSendbufLimit}. */

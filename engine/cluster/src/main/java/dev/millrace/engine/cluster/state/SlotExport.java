@@ -5,13 +5,13 @@ import java.util.BitSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The source's side of one handoff; {@link Handoffs} describes the protocol. */
+/** The source node's side of one slot handoff. {@link Handoffs} describes the protocol. */
 final class SlotExport {
   private static final Logger LOG = LoggerFactory.getLogger(SlotExport.class);
 
   private enum Stage {
     PAUSED,
-    /** The importer has an epoch, and may have claimed the slots with it. */
+    /** The importing node has reserved a config epoch, and may already have claimed the slots. */
     RESERVED,
     /** This node keeps the slots under a greater epoch, which is being written to disk. */
     FENCING,
@@ -35,7 +35,9 @@ final class SlotExport {
     this.durable = durable;
   }
 
-  /** Whether the pause is still unbroken, so that the importer may still claim the slots. */
+  /**
+   * Whether the write pause is still in effect, so the importing node may still claim the slots.
+   */
   boolean isOpen() {
     return stage == Stage.PAUSED || stage == Stage.RESERVED;
   }
@@ -44,7 +46,9 @@ final class SlotExport {
     deadlineMillis = untilMillis;
   }
 
-  /** The importer may claim the slots with this epoch; only the first call counts. */
+  /**
+   * Records the epoch with which the importing node may claim the slots. Later calls are ignored.
+   */
   void reserve(long claimEpoch) {
     if (stage == Stage.PAUSED) {
       if (claimEpoch <= known.self().configEpoch) {
@@ -64,7 +68,9 @@ final class SlotExport {
     }
   }
 
-  /** Resumes writes, once no claim with the reserved epoch can succeed any more. */
+  /**
+   * Ends the write pause, after making sure that the importing node can no longer take the slots.
+   */
   void end(Runnable whenOver) {
     Runnable over =
         () -> {

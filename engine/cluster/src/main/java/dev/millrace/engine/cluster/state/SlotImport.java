@@ -11,11 +11,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The target's side of one handoff: a claim that awaits confirmation. {@link Handoffs} describes
- * the protocol.
+ * The target node's side of one slot handoff: it has claimed the slots and awaits confirmation.
+ * {@link Handoffs} describes the protocol.
  */
 final class SlotImport {
-  /** A replica that hangs delays the writes by no more than this. */
+  /** The longest time that writes stay paused while waiting for an unresponsive replica. */
   private static final long REPLICAS_MILLIS = 1_000;
 
   final BitSet slots;
@@ -27,16 +27,18 @@ final class SlotImport {
   private final long claimedMillis;
   private final List<Node> successors;
 
-  /** The replicas of both masters: one that is promoted must know who owns the slots. */
+  /**
+   * The replicas of the source and target. Each must know the new owner, in case it is promoted.
+   */
   private final List<Node> replicas;
 
-  /** The nodes whose last packet agreed with the claim. */
+  /** The nodes whose last packet was consistent with this node owning the slots. */
   private final Set<Node> informed = new HashSet<>();
 
   /**
-   * Set if the source released the slots under an epoch above the reserved one: it may have fenced
-   * this claim and handed them to a third master. Every master must then reply to a new PING, which
-   * would reveal a rival claim.
+   * Pings every master to find a competing owner of the slots. Non-null only if the source released
+   * the slots with an epoch above the reserved epoch. In that case the source may have aborted this
+   * handoff and given the slots to a third master.
    */
   private @Nullable RollCall rivals;
 
@@ -58,7 +60,9 @@ final class SlotImport {
     replicas = Stream.concat(successors.stream(), known.self().replicas().stream()).toList();
   }
 
-  /** Checks whether the sender has accepted the claim, using the slots in the packet's header. */
+  /**
+   * Records whether the sender has accepted the new slot owner, based on the slots in its header.
+   */
   void heard(Node from, Header header) {
     boolean ofThisShard = header.master().equals(known.self().id());
     if (ofThisShard ? includesAll(header.slots()) : !header.slots().intersects(slots)) {
@@ -96,7 +100,7 @@ final class SlotImport {
     return informed.contains(source);
   }
 
-  /** The outcome of the claim, or null while it is undecided. */
+  /** Whether this node has won or lost the slots; null while that is undecided. */
   @Nullable Outcome outcome(long nowMillis) {
     if (!includesAll(known.self().slots)) {
       return Outcome.LOST;

@@ -177,13 +177,16 @@ public final class SlotTable {
     return owners[slot] != null && !unclaimed.get(slot);
   }
 
-  /** The master that claims the slot under an epoch above {@code afterEpoch}, or null. */
+  /**
+   * Returns the slot's owner if it still claims the slot with an epoch above {@code afterEpoch},
+   * else null.
+   */
   @Nullable Node claimant(int slot, long afterEpoch) {
     Node owner = owners[slot];
     return owner != null && isClaimed(slot) && owner.configEpoch > afterEpoch ? owner : null;
   }
 
-  /** The slots of a node that it still claims. */
+  /** Returns the slots that are assigned to a node and still claimed by it. */
   BitSet claimedBy(Node owner) {
     BitSet claimed = (BitSet) owner.slots.clone();
     claimed.andNot(unclaimed);

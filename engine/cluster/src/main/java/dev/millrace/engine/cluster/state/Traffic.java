@@ -4,7 +4,7 @@ import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Counts the packets of the bus. */
+/** Counts cluster bus packets. */
 public final class Traffic {
   private final Map<PacketType, Long> sent = new EnumMap<>(PacketType.class);
   private final Map<PacketType, Long> received = new EnumMap<>(PacketType.class);

@@ -27,7 +27,8 @@ final class Votes {
   /** Handles a vote request. */
   void asked(Node candidate, Header request) {
     Node self = known.self();
-    // A master that has forgotten its promotion still votes, because the quorum includes it.
+    // Vote even if an old nodes.conf made this master a replica, because the quorum still includes
+    // it.
     boolean isSuccessor = known.ownPromotion.isToldBy(candidate);
     if (!isSuccessor && (!self.isMaster() || !self.hasSlots())) {
       return;
@@ -65,7 +66,8 @@ final class Votes {
     if (!master.hasFailed() && !request.forced()) {
       return "its master is up";
     }
-    // The pause keeps siblings from outbidding each other; a manual failover has one candidate.
+    // The delay between votes stops sibling replicas from competing with ever higher epochs. A
+    // manual failover has only one candidate, so it needs no delay.
     if (!request.forced()
         && world.now() - master.votedMillis < APART_TIMEOUTS * settings.nodeTimeout()) {
       return "voted for a replica of the same master too recently";

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Determines whether a master's slots would stay in its shard if it crashed now. That holds once a
- * majority of the masters knows its claim, and its replicas have both the claim and the data. Until
- * then, another node's copy of the data may be needed.
+ * Checks whether a shard would keep its slots if its master crashed now. For that, a majority of
+ * the masters must know who owns the slots. The shard's replicas must know it too, and must have
+ * the data. Until then, another node's copy of the data may be needed.
  *
- * <p>Each node is sent the claim again, followed by a PING, so this works with any peer, whether or
- * not it has seen the claim before.
+ * <p>Each node is sent an UPDATE with the slot ownership, followed by a PING. This works with any
+ * peer, whether or not it already knew the owner.
  */
 final class Witnesses {
   /** The state of one pending check. */
@@ -52,7 +52,7 @@ final class Witnesses {
   }
 
   /**
-   * Runs a callback once the master's ownership is safe.
+   * Runs a callback once the master's slot ownership would survive a crash.
    *
    * @param then also runs if the owner stops being a master or changes its epoch; the caller must
    *     then check again
@@ -84,7 +84,7 @@ final class Witnesses {
     }
   }
 
-  /** The owner and this node count as informed. */
+  /** Whether a majority of the masters knows the slots' owner, counting the owner and this node. */
   private boolean isKnownToMajority(Inquiry inquiry) {
     long others = inquiry.informed.stream().filter(node -> node.isMaster()).count();
     return others + 1 + (known.self().hasSlots() ? 1 : 0) >= known.majority();

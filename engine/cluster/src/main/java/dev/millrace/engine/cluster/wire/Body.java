@@ -10,7 +10,7 @@ public sealed interface Body {
 
   /** Gossip about other nodes, plus the sender's extensions. */
   record Nodes(List<Gossip> known, Extensions extensions) implements Body {
-    /** As Redis 7.0 sends it; the host name may be empty. */
+    /** Creates a body in the form that Redis 7.0 sends. The host name may be empty. */
     public Nodes(List<Gossip> known, String hostname) {
       this(known, Extensions.ofHostname(hostname));
     }

@@ -1,13 +1,16 @@
 package dev.millrace.engine.cluster.wire;
 
-/** Which {@link Extensions} a peer understands, judging by those that it sends. */
+/** The set of {@link Extensions} that a peer understands, inferred from the extensions it sends. */
 public enum Dialect {
   /** Nothing has been received from the peer yet. */
   UNKNOWN,
-  /** Only the host name; it logs a warning for each other extension. */
+  /** Understands only the host name, and logs a warning for any other extension. */
   REDIS_7_0,
-  /** Also node names, shard IDs and forgotten nodes. */
+  /** Understands host names, node names, shard IDs and forgotten nodes. */
   REDIS_7_2,
-  /** Also client addresses. Redis 8 uses the type code of the IPv4 address for a secret. */
+  /**
+   * Understands all Redis 7.2 extensions, plus client addresses. Redis 8 does not qualify: it uses
+   * the type code of the client IPv4 address for its internal secret.
+   */
   VALKEY
 }

@@ -36,7 +36,7 @@ final class ExtensionCodec {
 
   private ExtensionCodec() {}
 
-  /** The bytes of each extension. */
+  /** Encodes each extension as a separate byte array. */
   static List<byte[]> encode(Extensions extensions) {
     List<byte[]> all = new ArrayList<>();
     Profile profile = extensions.profile();

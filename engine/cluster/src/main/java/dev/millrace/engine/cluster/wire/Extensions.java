@@ -5,11 +5,11 @@ import java.util.Map;
 /**
  * The extensions after the gossip in a PING, PONG or MEET.
  *
- * @param supported whether the sender accepts extensions; versions after Redis 7.0 send none
- *     otherwise
+ * @param supported whether the sender accepts extensions; peers newer than Redis 7.0 send
+ *     extensions only to nodes that set this flag
  * @param shardId empty if it was not sent
  * @param forgotten the IDs of forgotten nodes, with the remaining seconds of each ban
- * @param hasSecret whether the sender has the internal secret of Redis 8, which is not stored
+ * @param hasSecret whether the packet carried Redis 8's internal secret; the value is not stored
  */
 public record Extensions(
     boolean supported,
@@ -17,7 +17,7 @@ public record Extensions(
     String shardId,
     Map<String, Long> forgotten,
     boolean hasSecret) {
-  /** Without a secret. */
+  /** Creates extensions that do not include Redis 8's internal secret. */
   public Extensions(
       boolean supported, Profile profile, String shardId, Map<String, Long> forgotten) {
     this(supported, profile, shardId, forgotten, false);
@@ -42,7 +42,8 @@ public record Extensions(
   /** Returns only the extensions that the peer understands. */
   public Extensions limitedTo(Dialect peer) {
     return switch (peer) {
-      // With a host name alone, two nodes would take each other for Redis 7.0 for ever.
+      // Omit the host name too. If it were sent alone, two nodes would permanently mistake each
+      // other for Redis 7.0.
       case UNKNOWN -> new Extensions(supported, Profile.NONE, "", Map.of());
       case REDIS_7_0 -> new Extensions(supported, Profile.of(profile.hostname(), ""), "", Map.of());
       case REDIS_7_2 ->

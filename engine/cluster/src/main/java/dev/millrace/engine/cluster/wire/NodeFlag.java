@@ -8,14 +8,14 @@ public enum NodeFlag {
   MASTER(1, "master"),
   REPLICA(2, "slave"),
 
-  /** PFAIL: one node has had no reply from it for longer than {@code cluster-node-timeout}. */
+  /** PFAIL: the node has not replied to the observer within {@code cluster-node-timeout}. */
   SUSPECTED(4, "fail?"),
 
   /** FAIL: a majority of the masters agrees that the node is down. */
   FAILED(8, "fail"),
   MYSELF(16, "myself"),
 
-  /** Its real ID is not known yet. */
+  /** The handshake is in progress, so the node's real ID is not known yet. */
   HANDSHAKE(32, "handshake"),
   NO_ADDRESS(64, "noaddr"),
 
@@ -23,7 +23,8 @@ public enum NodeFlag {
   TO_MEET(128, ""),
 
   /**
-   * A master that has or had replicas, or inherited them, and so qualifies for replica migration.
+   * The master may receive a replica through replica migration, because its shard has or once had
+   * replicas.
    */
   TAKES_REPLICAS(256, ""),
 

@@ -20,7 +20,7 @@ public final class NodeText {
         && consistsOf(text, c -> (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z'));
   }
 
-  /** Whether it can be an IP address or a host name, and fits the address field of a packet. */
+  /** Whether the text could be an IP address or host name, and fits in a packet's address field. */
   public static boolean isHost(String text) {
     return text.length() <= HOST_LENGTH_MAX
         && consistsOf(text, c -> Character.isLetterOrDigit(c) || ".:%-_".indexOf(c) >= 0);

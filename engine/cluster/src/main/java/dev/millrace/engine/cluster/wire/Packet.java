@@ -1,4 +1,4 @@
 package dev.millrace.engine.cluster.wire;
 
-/** One packet of the bus. */
+/** A cluster bus packet. */
 public record Packet(PacketType type, Header header, Body body) {}

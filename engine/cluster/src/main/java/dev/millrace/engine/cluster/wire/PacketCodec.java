@@ -62,8 +62,8 @@ public final class PacketCodec {
   private PacketCodec() {}
 
   /**
-   * Returns a packet's length, at least {@value #HEADER_BYTES}, from its first eight bytes; 0 if
-   * they are invalid.
+   * Reads a packet's length from its first eight bytes. Returns at least {@value #HEADER_BYTES}, or
+   * 0 if the bytes are invalid.
    */
   public static long length(int firstInt, int secondInt) {
     long length = secondInt & 0xffffffffL;

@@ -1,9 +1,9 @@
 package dev.millrace.engine.cluster.wire;
 
 /**
- * The names and client addresses that a node announces. An empty text or port 0 is not announced.
+ * The names and client addresses that a node announces. Empty strings and ports of 0 are omitted.
  *
- * @param humanName for server logs
+ * @param humanName the node name shown in server logs
  */
 public record Profile(
     String hostname,
@@ -12,10 +12,10 @@ public record Profile(
     String clientIpv6,
     int clientPort,
     int clientTlsPort) {
-  /** Nothing is announced. */
+  /** The profile of a node that announces no names or client addresses. */
   public static final Profile NONE = of("", "");
 
-  /** Names without client addresses. */
+  /** Creates a profile with names but no client addresses. */
   public static Profile of(String hostname, String humanName) {
     return new Profile(hostname, humanName, "", "", 0, 0);
   }

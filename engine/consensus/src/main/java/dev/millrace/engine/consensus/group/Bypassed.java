@@ -1,10 +1,11 @@
 package dev.millrace.engine.consensus.group;
 
 /**
- * A member that was bypassed when a restarted node was elected. If that node was on an old copy of
- * its disk, this member has the only copy of some acknowledged writes.
+ * An in-sync replica that an election did not wait for, when a restarted node became the leader. If
+ * that leader was restored from an old disk snapshot, this replica has the only copy of some
+ * acknowledged writes.
  *
- * @param epoch the epoch that began without this member
- * @param offset the offset of that epoch's leader at its election
+ * @param epoch the epoch that began without this replica
+ * @param offset the new leader's offset at its election
  */
 public record Bypassed(String node, long epoch, long offset) {}

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The voters' record of the nodes that share one replication stream.
  *
- * <p>Every member has fsynced every acknowledged write, because the leader waits for all of them.
- * So any member may lead next, and no other node may.
+ * <p>The members are the leader and its in-sync replicas. Every member has fsynced every
+ * acknowledged write, so only members may be elected.
  *
  * @param id generated with the group; nodes store it so that they cannot join another group by
  *     mistake
@@ -25,10 +25,11 @@ import org.jspecify.annotations.Nullable;
  * @param leader the most recently elected node
  * @param members addresses by node name, including the leader
  * @param candidates members that stand for election, with their end offsets
- * @param committed a recent commit offset: a member below it is on an old copy of its disk
- * @param forcedEpoch the last epoch begun by force, which discarded the writes that its leader
- *     lacked
- * @param bypassed members that an election bypassed and that have not returned, oldest first
+ * @param committed a recent commit offset; a member with less data was restored from an old disk
+ * @param forcedEpoch the epoch of the last forced takeover, which discarded writes that the new
+ *     leader lacked
+ * @param bypassed members that an election did not wait for and that have not returned, oldest
+ *     first
  */
 public record Group(
     String id,
@@ -40,7 +41,7 @@ public record Group(
     long committed,
     long forcedEpoch,
     List<Bypassed> bypassed) {
-  /** A candidate's offset after a restarted node has asked it to report again. */
+  /** Stands for an offset not yet reported. A restarted node sets it to request a fresh report. */
   public static final long UNREPORTED = -1;
 
   /** The name prefix of a candidate that has stopped waiting for the other members. */
@@ -48,7 +49,8 @@ public record Group(
 
   private static final int BYPASSED_MAX = 16;
 
-  // Written among the candidates, under names that no node has, so that older releases parse them.
+  // These fields are encoded as fake candidate names, so that older releases can still parse a
+  // group.
   private static final String COMMITTED = "@committed";
   private static final String FORCED = "@forced";
   private static final String BYPASSED = "@bypassed:";
@@ -154,7 +156,7 @@ public record Group(
     return foundedBy(next, id, epoch + 1);
   }
 
-  /** Whether that node is a member. */
+  /** Whether the node is the leader or an in-sync replica. */
   public boolean has(String node) {
     return members.containsKey(node);
   }

@@ -1,9 +1,9 @@
 package dev.millrace.engine.consensus.group;
 
 /**
- * A leader or a candidate.
+ * Identifies a leader or a candidate.
  *
- * @param node its name, which lasts as long as its AOF
+ * @param node the node's name, which is kept as long as the node keeps its AOF
  * @param incarnation identifies one start of the process, so that a delayed proposal from an
  *     earlier start is recognized
  * @param address where clients and other nodes reach it, as {@code host:port}

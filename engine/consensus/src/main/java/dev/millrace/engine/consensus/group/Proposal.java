@@ -12,10 +12,10 @@ public sealed interface Proposal {
   List<String> words();
 
   /**
-   * A member that has lost its leader reports its offset.
+   * Reports an in-sync replica's offset for an election, after it has lost contact with the leader.
    *
    * @param epoch the lost leader's epoch
-   * @param offset the end of the member's stream
+   * @param offset the end of the replica's replication stream
    */
   record Stand(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
@@ -25,13 +25,13 @@ public sealed interface Proposal {
   }
 
   /**
-   * A restarted candidate has stopped waiting for the other members. If it is elected, members that
-   * may have more data are recorded as {@link Bypassed}.
+   * Reports that a restarted candidate has stopped waiting for the other in-sync replicas. If the
+   * candidate is elected, replicas that may have more data are recorded as {@link Bypassed}.
    */
   record Bypass(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
     public List<String> words() {
-      // In a form that a voter of an older release parses, and refuses.
+      // Encode as a Stand proposal, so that voters of older releases can parse and refuse it.
       return new Stand(group, id, epoch, Group.BYPASSING + node, offset).words();
     }
   }
@@ -40,7 +40,7 @@ public sealed interface Proposal {
    * A request to become the leader.
    *
    * @param epoch the new epoch
-   * @param byForce allows a non-member to lead, losing writes that only members have
+   * @param byForce allows a node that is not in sync to lead, losing the writes that it lacks
    */
   record Lead(String group, String id, long epoch, Leader leader, boolean byForce)
       implements Proposal {
@@ -58,7 +58,8 @@ public sealed interface Proposal {
   }
 
   /**
-   * The leader admits a node that has every acknowledged write.
+   * Adds a node to the in-sync replicas. The leader proposes this once the node has every
+   * acknowledged write.
    *
    * @param version the group version known to the leader
    */

@@ -93,18 +93,24 @@ public class Register {
     };
   }
 
-  /** Only a member of the current epoch is a candidate. */
+  /** Whether a node may be a candidate: it must be a member of the group in the current epoch. */
   protected boolean mayStand(Group present, String id, long epoch, String node) {
     return id.equals(present.id()) && epoch == present.epoch() && present.has(node);
   }
 
-  /** Only a member has every acknowledged write, and only if its disk is the current one. */
+  /**
+   * Whether a node may be elected. It must be an in-sync member and have reached the recorded
+   * commit offset, which rules out a disk restored from an old snapshot.
+   */
   protected boolean mayLead(Group present, Proposal.Lead asked) {
     String node = asked.leader().node();
     return present.has(node) && Math.max(0, present.reported(node)) >= present.committed();
   }
 
-  /** Only the leader, in the incarnation that was elected, may change the membership. */
+  /**
+   * Whether a proposal comes from the elected leader's incarnation and has the current group
+   * version.
+   */
   protected boolean leads(Group present, String id, long version, Leader by) {
     return id.equals(present.id()) && version == present.version() && by.is(present.leader());
   }

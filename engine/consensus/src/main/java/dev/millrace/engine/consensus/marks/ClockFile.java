@@ -8,15 +8,16 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * {@code consensus.clock}: by how many milliseconds the group's time is behind this node's wall
- * clock. A node needs it if it restarts and is elected without hearing from the old leader again.
+ * Reads and writes {@code consensus.clock}, which stores how many milliseconds the {@link
+ * GroupClock} lags this node's wall clock. A node needs this value if it restarts and is elected
+ * before hearing from the old leader again.
  */
 record ClockFile(Path path) {
   static ClockFile in(Path directory) {
     return new ClockFile(directory.resolve("consensus.clock"));
   }
 
-  /** 0 if there is no file. */
+  /** Returns the stored clock lag in milliseconds, or 0 if there is no file. */
   long read() throws IOException {
     try {
       return Long.parseLong(Files.readString(path, StandardCharsets.ISO_8859_1).strip());

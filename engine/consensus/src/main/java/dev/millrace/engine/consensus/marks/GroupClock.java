@@ -4,17 +4,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The time by which keys expire: the wall clock, but never later than the last leader's clock would
- * be now. That clock is extrapolated from a sample with the monotonic clock. A sample is old when
- * it arrives, so the estimate errs towards expiring late.
+ * The clock used for key expiry. It is the earlier of the local wall clock and an estimate of the
+ * last leader's clock. The estimate is a sample of the leader's clock plus the monotonic time
+ * since. Samples arrive with a delay, so any error makes keys expire late.
  *
  * <p>Owned by: executor thread.
  */
 final class GroupClock {
-  /** The estimate gains 100 ppm, the tolerance of a quartz, so that small lags do not add up. */
+  /**
+   * Makes the estimated leader clock run 100 ppm fast (quartz tolerance), so that small lags do not
+   * accumulate.
+   */
   private static final long GAIN_DIVISOR = 10_000;
 
-  /** For this long a sample outranks later ones that were delayed more. */
+  /** How long a clock sample is preferred over newer samples that arrived with a longer delay. */
   private static final long SAMPLE_LIFE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long NO_SAMPLE = -1;
@@ -27,7 +30,7 @@ final class GroupClock {
     this.nanos = nanos;
   }
 
-  /** By how much the group's time is behind this wall clock reading. */
+  /** Returns how far the expiry clock is behind the given wall clock time. */
   long lagMillis(long wallMillis) {
     return sampleMillis == NO_SAMPLE ? 0 : Math.max(0, wallMillis - estimate());
   }
@@ -52,7 +55,7 @@ final class GroupClock {
     }
   }
 
-  /** Returns to the wall clock. */
+  /** Discards the sample of the leader's clock, so that expiry uses the local wall clock again. */
   void release() {
     sampleMillis = NO_SAMPLE;
   }

@@ -5,16 +5,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's clock and commit offset. It travels in the replication stream as the argument of a
- * PING, which stock replicas and AOF readers ignore.
+ * A heartbeat with the leader's clock and commit offset. It is sent in the replication stream as a
+ * PING argument, which stock replicas and AOF readers ignore.
  *
- * @param history the beginning of the leader's replication ID
+ * @param history a prefix of the leader's replication ID
  */
 record Mark(String history, long millis, long commitOffset) {
   static final String TAG = "mark ";
   private static final Pattern TEXT = Pattern.compile(TAG + "(\\w+) (\\d{1,18}) (\\d{1,18})");
 
-  /** Null if the text is not a mark. */
+  /** Parses a PING argument. Returns null if it is not in the format of {@link #text}. */
   static @Nullable Mark parse(String text) {
     Matcher mark = TEXT.matcher(text);
     return mark.matches()

@@ -5,7 +5,7 @@ import dev.millrace.engine.part.PartContext;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The real server behind {@link Marks}.
+ * Implements {@link Marks.Node} for the real server.
  *
  * <p>Owned by: executor thread.
  */

@@ -1,14 +1,15 @@
 package dev.millrace.engine.consensus.marks;
 
 /**
- * Sends a leader's marks and applies them on a follower.
+ * Sends the leader's clock and commit offset ({@link Mark}) to the followers, and applies them
+ * there.
  *
  * <p>Owned by: executor thread.
  */
 final class Marks {
   private static final int TICKS_BETWEEN_IDLE_MARKS = 10;
 
-  /** The server operations that marks need. */
+  /** The server operations that {@link Marks} needs. */
   interface Node {
     /** Whether this node is the leader. */
     boolean leads();
@@ -19,13 +20,13 @@ final class Marks {
     /** The end of the replication stream. */
     long end();
 
-    /** The end of the last write or message in a leader's replication stream. */
+    /** The end offset of the last write or Pub/Sub message in the leader's replication stream. */
     long changesEnd();
 
     /** Identifies the replication history, which every new leader changes. */
     String history();
 
-    /** Whether it is connected to a leader, as opposed to replaying its own AOF. */
+    /** Whether this node is connected to a leader, as opposed to replaying its own AOF. */
     boolean isLinkUp();
 
     long wallMillis();
@@ -33,16 +34,18 @@ final class Marks {
     /** Whether any key or hash field has a TTL. */
     boolean hasExpiries();
 
-    /** {@code consensus-follower-reads}. */
+    /** Whether {@code consensus-follower-reads} is enabled. */
     boolean hasFollowerReads();
 
-    /** Appends a mark to the replication stream; false if that is not possible now. */
+    /** Appends a {@link Mark} to the replication stream; false if that is not possible now. */
     boolean append(Mark mark);
 
-    /** Sets the offset up to which a non-leader may pass on writes and messages. */
+    /** Sets the offset up to which a follower may forward writes and deliver Pub/Sub messages. */
     void show(long offset);
 
-    /** Discards the messages that wait for a commit, and disconnects their receivers. */
+    /**
+     * Discards Pub/Sub messages that are waiting for a commit, and disconnects their subscribers.
+     */
     void discardHeldMessages();
   }
 
@@ -92,29 +95,34 @@ final class Marks {
   }
 
   /**
-   * How far the expiry clock is behind this wall clock reading. With linearizable follower reads it
-   * stays at the last mark's time, because a write still in flight may have extended a TTL.
+   * Returns how far the expiry clock is behind the given wall clock time. With linearizable
+   * follower reads, the expiry clock advances only with each {@link Mark}, because a write still in
+   * flight may have extended a TTL.
    */
   long lagMillis(long wallMillis) {
     boolean followsStream = streamMillis != 0 && node.hasFollowerReads() && !node.leads();
     return followsStream ? wallMillis - streamMillis : clock.lagMillis(wallMillis);
   }
 
-  /** Called when a follower has applied a mark and the commands before it. */
+  /** Called when a follower has applied the replication stream up to this {@link Mark}. */
   void received(Mark mark) {
     if (node.leads()) {
       return;
     }
     noticeNewLeader();
     show(mark.commitOffset());
-    // A follower that catches up also replays the marks of earlier leaders.
+    // Use only the current leader's clock. While catching up, a follower also replays older
+    // leaders' timestamps.
     if (mark.history().equals(history) && node.isLinkUp()) {
       clock.refine(mark.millis());
       streamMillis = mark.millis();
     }
   }
 
-  /** Held messages may describe writes that were rolled back, at offsets that are now reused. */
+  /**
+   * Discards undelivered Pub/Sub messages after a leader change. They may describe rolled-back
+   * writes whose offsets are now reused.
+   */
   private void noticeNewLeader() {
     if (!history.equals(node.history())) {
       history = node.history();

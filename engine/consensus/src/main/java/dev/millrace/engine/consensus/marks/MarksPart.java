@@ -84,7 +84,10 @@ public final class MarksPart implements ServerPart {
     return call.argc() == 3 && call.text(1).equalsIgnoreCase(CLOCK_OPTION);
   }
 
-  /** Applies a mark between two rounds, when all of the round's messages are in the reply gate. */
+  /**
+   * Applies a {@link Mark} after the current executor loop iteration, once that iteration's Pub/Sub
+   * messages are queued in the reply gate.
+   */
   private void receive(String text) {
     Mark mark = Mark.parse(text);
     Running now = running();
@@ -93,7 +96,8 @@ public final class MarksPart implements ServerPart {
           .executor()
           .execute(() -> {
             now.marks().received(mark);
-            // This round's reads must see the mark, because it may already have been acknowledged.
+            // Refresh the cached clock now. This timestamp may already have been acknowledged to
+            // the leader, so the next reads must use it.
             long _ = now.server().clock().refresh();
           });
     }
@@ -104,7 +108,10 @@ public final class MarksPart implements ServerPart {
     return isOn ? this::readLeaderClock : MasterCheck.NONE;
   }
 
-  /** Before the sync, so that a follower never has a leader's writes without its clock. */
+  /**
+   * Reads the leader's clock before syncing, so that a follower knows it before receiving any
+   * write.
+   */
   private void readLeaderClock(MasterConnection leader) throws IOException {
     String reply = leader.ask("REPLCONF", CLOCK_OPTION, "get");
     if (reply.matches(":\\d{1,18}")) {

@@ -1,6 +1,7 @@
 /**
- * Marks carry the leader's clock and commit offset to its followers. The clock keeps the next
- * leader from expiring keys early, and the offset lets followers pass on only committed writes.
+ * Sends the leader's clock and commit offset to its followers, in heartbeats called marks. The
+ * clock keeps the next leader from expiring keys early. The offset lets followers forward only
+ * committed writes.
  */
 @NullMarked
 package dev.millrace.engine.consensus.marks;

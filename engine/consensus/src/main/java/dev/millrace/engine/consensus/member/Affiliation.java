@@ -5,15 +5,15 @@ import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 
 /**
- * Holds this node's identity, and decides whether a group that the voters report is its own.
- * Following a leader replaces the node's data, so it joins a group only if no data is lost.
+ * Holds this node's identity, and decides whether to join the group that the voters report.
+ * Following a leader replaces the local dataset, so the node joins only if no data would be lost.
  */
 final class Affiliation {
   private final String name;
   private final Host host;
   private NodeIdentity identity;
 
-  /** The group whose leader has confirmed that it has this node's data. */
+  /** The ID of the group whose leader has confirmed having all of this node's data. */
   private String confirmedBy = "";
 
   private boolean isAsking;
@@ -53,7 +53,7 @@ final class Affiliation {
     }
   }
 
-  /** Joins that group or moves on to its epoch, unless that could lose data. */
+  /** Adopts the reported group ID and epoch. Returns false instead if that could lose data. */
   boolean adopt(Group told) {
     boolean isOurs = is(told.leader()) || mayJoin(told);
     if (isOurs) {
@@ -62,7 +62,9 @@ final class Affiliation {
     return isOurs;
   }
 
-  /** Whether following that leader could discard acknowledged writes; see {@link RollCall}. */
+  /**
+   * Whether following the group's leader could discard acknowledged writes; see {@link RollCall}.
+   */
   boolean holdsBypassedWrites(Group told) {
     for (Bypassed each : told.bypassed()) {
       if (each.node().equals(node())
@@ -136,7 +138,7 @@ final class Affiliation {
         });
   }
 
-  /** Logs a condition once, however often it is found in a row. */
+  /** Logs a warning unless it repeats the previous warning. */
   void warn(String text) {
     if (!text.equals(warned)) {
       warned = text;

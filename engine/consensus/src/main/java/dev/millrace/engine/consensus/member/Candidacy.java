@@ -6,8 +6,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a candidate may ask to be elected: after the leases that it granted have expired,
- * and after better candidates have had their turn.
+ * Decides when a candidate may ask to be elected. The candidate waits until the lease it granted to
+ * the old leader has expired, and then lets better candidates try first.
  */
 final class Candidacy {
   private final String name;
@@ -17,7 +17,7 @@ final class Candidacy {
   private final Profiles profiles;
   private final long turnNanos;
 
-  /** Until this time a leader may hold a lease from this node. */
+  /** The earliest time at which this node may lead: when the last lease that it granted expires. */
   private long mayLeadFrom;
 
   private long since;
@@ -26,7 +26,10 @@ final class Candidacy {
   private long askedTwinInEpoch;
   private long calledInEpoch;
 
-  /** A candidacy that waits {@code turnNanos} for each better candidate. */
+  /**
+   * Creates a candidacy whose election request is delayed by {@code turnNanos} per better
+   * candidate.
+   */
   Candidacy(
       String name,
       Affiliation self,
@@ -59,14 +62,17 @@ final class Candidacy {
     isHurried = false;
   }
 
-  /** Asks for the election at once; leading still waits for the lease to expire. */
+  /**
+   * Requests election without delay. Once elected, the node still waits for the old leader's lease
+   * to expire.
+   */
   void hurry() {
     isHurried = true;
   }
 
   /**
-   * Ends the wait, because the leader has resigned. Earlier leaders' leases expired before it began
-   * to serve.
+   * Stops waiting for the lease to expire, because the leader has resigned. Any older leader's
+   * lease expired before the resigning leader began to serve.
    */
   void released(long now) {
     mayLeadFrom = now;
@@ -91,7 +97,9 @@ final class Candidacy {
     }
   }
 
-  /** The proposal that reports this node's end offset; null if the voters already have it. */
+  /**
+   * Returns a proposal that reports this node's end offset, or null if the voters know the offset.
+   */
   @Nullable Proposal stand(Group known) {
     long offset = rollCall.offset(known);
     return known.reported(self.node()) == offset
@@ -99,7 +107,10 @@ final class Candidacy {
         : new Proposal.Stand(name, known.id(), known.epoch(), self.node(), offset);
   }
 
-  /** Reports the offset of an ineligible node if a roll call is waiting for it; otherwise null. */
+  /**
+   * Returns a proposal that reports this node's offset if a restarted peer has asked for it ({@link
+   * RollCall}); otherwise null. Used when this node cannot be a candidate itself.
+   */
   @Nullable Proposal answerRollCall(Group known) {
     boolean isCalled =
         known.candidates().containsKey(self.node())
@@ -112,8 +123,9 @@ final class Candidacy {
   }
 
   /**
-   * Whether {@code replica-priority} lets this node be a candidate. With 0 it may still resume its
-   * own leadership, or run if a roll call shows that no electable member has as much data.
+   * Whether {@code replica-priority} lets this node be a candidate. Priority 0 allows it in only
+   * two cases: this node was the last leader, or a {@link RollCall} shows that it has more data
+   * than every electable member.
    */
   boolean isWanted(Group known) {
     return host.profile().isElectable()
@@ -158,12 +170,16 @@ final class Candidacy {
         .sum();
   }
 
-  /** The number of turns to yield to another member, ranked by priority, offset and name. */
+  /**
+   * Returns how many {@link #turnNanos} intervals to wait so that another member can try first.
+   * Members are ranked by priority, then offset, then name.
+   */
   private long turnsOf(String other, Group known) {
     Long theirs = known.candidates().get(other);
     int byRank = Long.compare(profiles.of(other).rank(), host.profile().rank());
     if (byRank != 0) {
-      // A preferred follower may notice the loss of the leader later than this one.
+      // Wait longer for a follower with a better priority, which may detect the leader's failure
+      // later.
       boolean mayStand = theirs != null || !other.equals(known.leader().node());
       return byRank < 0 && mayStand ? 2 : 0;
     }

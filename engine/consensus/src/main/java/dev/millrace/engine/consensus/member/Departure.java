@@ -3,9 +3,10 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 
 /**
- * A graceful shutdown. A leader hands over. A follower asks to be dismissed while it still sends
- * ACKs, so that the other nodes need not wait for a timeout. The last member records its final
- * commit offset, so that the voters can detect an older copy of its disk.
+ * Leaves the group during a graceful shutdown. A leader hands over to a follower. A follower asks
+ * to be removed from the in-sync set and keeps sending ACKs meanwhile, so writes need not wait for
+ * a timeout. The last remaining member records its final commit offset, so that the voters can
+ * detect a later restore from an older disk.
  */
 final class Departure {
   private enum Step {
@@ -30,7 +31,7 @@ final class Departure {
     return step == Step.OVER;
   }
 
-  /** Ends the departure once the successor has replied, or if there is no successor. */
+  /** Lets the shutdown proceed. Called once the next leader has replied, or if there is none. */
   void end() {
     step = Step.OVER;
   }

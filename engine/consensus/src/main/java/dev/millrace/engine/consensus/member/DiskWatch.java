@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus.member;
 
 import java.util.concurrent.TimeUnit;
 
-/** Detects a disk that takes no writes: it is full, has failed, or an fsync does not return. */
+/** Detects a disk that cannot be written: it is full, it has failed, or an fsync hangs. */
 class DiskWatch {
   /** A longer gap between two checks is a process pause and does not count as a disk stall. */
   private static final long GAP_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -13,7 +13,7 @@ class DiskWatch {
   private long durable;
   private long stalledNanos;
 
-  /** A watch that tolerates an fsync of up to {@code limitNanos}. */
+  /** Creates a detector that tolerates an fsync of up to {@code limitNanos}. */
   DiskWatch(Host host, long limitNanos) {
     this.host = host;
     this.limitNanos = limitNanos;

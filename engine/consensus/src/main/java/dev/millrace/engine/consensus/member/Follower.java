@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * closes.
  */
 public interface Follower {
-  /** The node's name, which lasts as long as its AOF. */
+  /** The node's name, which is kept as long as the node keeps its AOF. */
   String node();
 
   /** The follower's address for clients and other nodes. */

@@ -8,12 +8,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Finds followers that stay much slower than those that a commit needs.
+ * Detects followers that are persistently much slower than the others.
  *
- * <p>A probe is a request for an ACK. A follower is late for it if it needs more than three times
- * as long as the slowest of the needed members, plus 20 ms. One that is late for most of the recent
- * probes is slow. After its dismissal it must keep up for a whole window, and wait for a time that
- * doubles with each dismissal, because it may only be fast while there are no writes.
+ * <p>A probe is a request for an ACK. Its baseline is the time until the minimum required number of
+ * in-sync replicas has replied. A follower is late if it takes more than 3 × baseline + 20 ms. It
+ * is slow if it was late for most recent probes.
+ *
+ * <p>A follower removed for being slow may look fast only because there are no writes. So to
+ * rejoin, it must keep up over the last 16 probes, and wait out a backoff that doubles with each
+ * removal.
  */
 final class FollowerPace {
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -27,7 +30,7 @@ final class FollowerPace {
   private static final long UNCONFIRMED = Long.MAX_VALUE;
 
   private static final class History {
-    /** One bit for each of the last 16 probes, set if it was late. */
+    /** One bit for each of the last 16 probes, set if the follower's ACK was late. */
     int late;
 
     long delayNanos;
@@ -52,7 +55,10 @@ final class FollowerPace {
   private long offset;
   private long begun;
 
-  /** What the needed members took for the last probe. */
+  /**
+   * The baseline latency: how long the required number of replicas took to acknowledge the last
+   * probe.
+   */
   private long usualNanos;
 
   boolean isProbeDue(long now) {
@@ -60,9 +66,9 @@ final class FollowerPace {
   }
 
   /**
-   * Judges the last probe, and begins one that ends at {@code end}.
+   * Evaluates the previous latency probe and starts timing ACKs for offset {@code end}.
    *
-   * @param needed how many followers must remain members
+   * @param needed how many followers must remain in the in-sync set
    */
   void probe(List<Follower> followers, Predicate<String> isMember, int needed, long end, long now) {
     judge(needed, now);
@@ -77,7 +83,9 @@ final class FollowerPace {
                 && followers.stream().noneMatch(one -> one.node().equals(each.getKey())));
   }
 
-  /** A follower has sent an ACK. */
+  /**
+   * Called on each ACK. Records the latency of followers that have now reached the probed offset.
+   */
   void acknowledged(long now) {
     for (int i = 0; i < probes.size(); i++) {
       Probe probe = probes.get(i);
@@ -125,7 +133,7 @@ final class FollowerPace {
             TimeUnit.NANOSECONDS.toMillis(usualNanos));
   }
 
-  /** A follower was dismissed for being slow. */
+  /** Starts the backoff of a follower that was removed from the in-sync set for being slow. */
   void dismissed(String node, long now) {
     History history = histories.computeIfAbsent(node, _ -> new History());
     boolean isForgiven = now - history.barredUntil > 2 * PENALTY_MAX_NANOS;
@@ -135,14 +143,18 @@ final class FollowerPace {
     history.isDismissed = true;
   }
 
-  /** A follower is a member again; it may have been late only because it was catching up. */
+  /**
+   * Clears a readmitted follower's record of late ACKs, which may have been caused by catching up.
+   */
   void admitted(String node) {
     History history = histories.computeIfAbsent(node, _ -> new History());
     history.late = 0;
     history.isDismissed = false;
   }
 
-  /** Whether a follower that was dismissed for being slow has yet to prove itself. */
+  /**
+   * Whether a follower that was removed for being slow is still in its backoff or still too slow.
+   */
   boolean isBarred(String node, long now) {
     History history = histories.get(node);
     return history != null

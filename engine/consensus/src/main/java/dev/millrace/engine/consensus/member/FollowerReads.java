@@ -7,33 +7,36 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a follower's reads linearizable (decision 0057). A read runs at once, and its reply is held
- * until the leader has confirmed, in reply to a request that was sent after the read:
+ * Makes a follower's reads linearizable (decision 0057). A read runs at once, but its reply is
+ * held. The follower then asks the leader to confirm three things:
  *
  * <ol>
- *   <li>that it still leads, so that no other node has acknowledged a write;
- *   <li>that it has acknowledged nothing without this node, so that the read was not stale;
- *   <li>that all is committed which the read may have seen.
+ *   <li>The leader still leads, so no other node has acknowledged a write.
+ *   <li>No write was acknowledged without this follower, so the read was not stale.
+ *   <li>Every write that the read may have seen is committed.
  * </ol>
  *
- * <p>One request is open at a time, and serves all reads that were waiting. For a short lease after
- * it, a read that has seen nothing beyond the confirmed offset needs no request.
+ * <p>One request is in flight at a time, and covers all waiting reads. A confirmation can also
+ * grant a short read lease. During the lease, reads up to the confirmed offset need no request.
  */
 public final class FollowerReads implements CommitOffset.Reads {
   /**
-   * For this long after a request, no leader dismisses the follower. A later leader does not know
-   * of the lease, but waits for at least the least {@code consensus-timeout}, which is twice as
-   * long.
+   * The length of a read lease, during which the leader keeps the follower in the in-sync set. A
+   * new leader does not know about the lease. That is safe because it waits for {@code
+   * consensus-timeout}, whose minimum is twice this value.
    */
   static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** The pause before the next request, for each further read that the last one served. */
+  /**
+   * The batching delay before the next confirmation request, per read beyond the first in the last
+   * batch.
+   */
   private static final long PAUSE_PER_READ_NANOS = TimeUnit.MICROSECONDS.toNanos(25);
 
   private static final long PAUSE_MAX_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final long NO_READ = Long.MAX_VALUE;
 
-  /** Lies before every offset, so the leader confirms no read that ran there. */
+  /** A sentinel below every real offset, which makes the leader reject the batch of reads. */
   private static final long UNCONFIRMABLE = -1;
 
   private static final String NOT_IN_SYNC = "it is not an in-sync replica of a leader";
@@ -56,7 +59,7 @@ public final class FollowerReads implements CommitOffset.Reads {
   private long askedAt;
   private long leaseEnd;
 
-  // The reads that wait for the next request: their ticket, their number and their offsets.
+  // The batch of reads awaiting the next confirmation request: its ID, size and offset range.
   private long ticket = 1;
   private int waiting;
   private long from = NO_READ;
@@ -67,9 +70,10 @@ public final class FollowerReads implements CommitOffset.Reads {
   private long confirmedOffset;
 
   /**
-   * No read has run yet.
+   * Starts with no pending reads.
    *
-   * @param followed the group while this node is one of its members and has a link to its leader
+   * @param followed supplies the group if this node is in sync and connected to the leader;
+   *     otherwise null
    */
   FollowerReads(
       Affiliation self, Host host, long patienceNanos, Supplier<@Nullable Group> followed) {
@@ -83,7 +87,7 @@ public final class FollowerReads implements CommitOffset.Reads {
     return "MASTERDOWN This follower cannot confirm that its data is current: " + reason + ".";
   }
 
-  /** Lets a read run now, or returns why it may not. */
+  /** Registers a read and returns null, or returns the error with which to refuse it. */
   @Nullable String admit() {
     if (followed.get() == null) {
       return NOT_IN_SYNC_ERROR;
@@ -101,7 +105,7 @@ public final class FollowerReads implements CommitOffset.Reads {
     if (isInSync && offset <= confirmedOffset && host.nanos() < leaseEnd) {
       return NO_TICKET;
     }
-    // A blocked read is not admitted again when it resumes.
+    // Check the in-sync state here too, because a blocked read skips admit() when it resumes.
     from = !isInSync ? UNCONFIRMABLE : Math.min(from, offset);
     to = Math.max(to, offset);
     waiting++;
@@ -183,7 +187,7 @@ public final class FollowerReads implements CommitOffset.Reads {
     confirmedTicket = askedTicket;
     confirmedOffset = offset;
     leaseEnd = verdict == Verdict.LEASED ? askedAt + LEASE_NANOS : 0;
-    // With many readers a short pause makes the batches larger, which spares the leader.
+    // With many readers, a short pause makes batches larger and reduces the load on the leader.
     long pause = Math.min(PAUSE_MAX_NANOS, (reads - 1) * PAUSE_PER_READ_NANOS);
     if (pause == 0 && waiting == 0) {
       step = Step.IDLE;
@@ -196,18 +200,18 @@ public final class FollowerReads implements CommitOffset.Reads {
     if (step == Step.ASKING && now >= deadline) {
       fail("the leader does not reply");
     } else if (waiting == 0) {
-      // A health check is admitted like a read, and sends no reply through the gate.
+      // Clear state left by health checks, which call admit() but never wait for a confirmation.
       from = NO_READ;
       String _ = host.takeSlotsRead();
     }
   }
 
-  /** The leader has said that it runs a long command. */
+  /** Extends the confirmation deadline, because the leader has reported a long-running command. */
   void excuse() {
     deadline = host.nanos() + patienceNanos;
   }
 
-  /** This node no longer follows the leader whose stream its reads have seen. */
+  /** Drops the read lease and fails pending reads, because they saw the previous leader's data. */
   void leaderChanged() {
     confirmedOffset = 0;
     leaseEnd = 0;

@@ -11,7 +11,7 @@ public interface Host {
   /** Calls {@link Member#tick} within a few milliseconds, besides the regular calls. */
   void tickSoon();
 
-  /** Runs a task between two rounds, after the given delay. */
+  /** Runs a task between executor loop iterations, after the given delay. */
   void after(long nanos, Runnable task);
 
   /** The end offset of the replication stream. */
@@ -23,25 +23,27 @@ public interface Host {
   /** The replication ID under which the end of the stream was written. */
   String replicationId();
 
-  /** Whether a stream that ends at {@code offset} under that ID is a prefix of this one. */
+  /**
+   * Whether the local replication stream includes the given replication ID up to {@code offset}.
+   */
   boolean contains(String replicationId, long offset);
 
-  /** Whether there are keys. */
+  /** Whether the dataset has any keys. */
   boolean hasKeys();
 
-  /** Whether the dataset is complete, is not being replaced, and the node is not stuck. */
+  /** Whether the dataset is complete and not being replaced, and replication is not stuck. */
   boolean mayBePromoted();
 
   /** Whether replication has stopped at a command that this node cannot execute. */
   boolean isStuck();
 
-  /** Whether its disk is known to be full or to have failed. */
+  /** Whether this node's disk is known to be full or to have failed. */
   boolean isDiskLost();
 
-  /** {@code min-replicas-to-write}. */
+  /** The value of {@code min-replicas-to-write}. */
   int copiesWanted();
 
-  /** {@code consensus-follower-reads}. */
+  /** Whether {@code consensus-follower-reads} is enabled. */
   boolean servesFollowerReads();
 
   /** The profile that this node announces to others. */
@@ -57,8 +59,8 @@ public interface Host {
   long lastHeard();
 
   /**
-   * Follows the node at this address if that accepts {@code hello}; otherwise {@link
-   * Member#refused} is called, and the link tries again.
+   * Starts replicating from this address. If that node rejects the {@code hello} handshake, {@link
+   * Member#refused} is called and the connection is retried.
    */
   void follow(String address, Message.Hello hello);
 
@@ -77,7 +79,7 @@ public interface Host {
   /** The connected followers, newest last. */
   List<Follower> followers();
 
-  /** {@code cluster-enabled}. */
+  /** Whether {@code cluster-enabled} is set. */
   boolean isInCluster();
 
   /** Whether a follower could serve this leader's slots; always true outside a cluster. */
@@ -88,16 +90,18 @@ public interface Host {
    */
   String takeSlotsRead();
 
-  /** Whether this leader owns these slots of {@link #takeSlotsRead}. */
+  /** Whether this leader owns all the given slots, encoded as by {@link #takeSlotsRead}. */
   boolean ownsSlots(String slots);
 
   /**
-   * Like {@link #send}, but on a persistent connection. It may stay pending until {@link
-   * #giveUpReads}.
+   * Asks the leader to confirm reads. Unlike {@link #send}, this uses a persistent connection, and
+   * the request may stay pending until {@link #giveUpReads}.
    */
   void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then);
 
-  /** Fails the held replies with this error, and abandons the open {@link #confirmReads}. */
+  /**
+   * Fails the held replies with this error, and cancels the pending {@link #confirmReads} request.
+   */
   void giveUpReads(String error);
 
   /** Sends a message to another node; {@code then} is called later, on this thread. */
@@ -109,7 +113,7 @@ public interface Host {
   /** Closes the connections of clients, so that they ask the voters for the leader again. */
   void disconnectClients();
 
-  /** A node name that was never used. */
+  /** Generates a new, unique node name. */
   String newName();
 
   /** Uses this identity from now on, and stores it for the next start. */

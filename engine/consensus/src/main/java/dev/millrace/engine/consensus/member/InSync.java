@@ -16,30 +16,31 @@ import org.jspecify.annotations.Nullable;
  * The in-sync replicas: the nodes that a leader waits for before it acknowledges anything.
  *
  * <p>The leader starts waiting for a node before the voters admit it, and stops only after they
- * dismiss it. So every electable node has every acknowledged write.
+ * remove it. So every electable node has every acknowledged write.
  *
- * <p>The leader regularly appends an ACK request, called a mark, to the stream. By fsyncing a mark,
- * a follower grants a lease of its announced length, starting at the time of the mark. Without a
- * lease from every member, another node may be the leader, and local reads may be stale. A follower
- * whose disk stalls cannot renew its lease, and is dismissed as if it were down.
+ * <p>The leader regularly appends an ACK request (a "mark") to the replication stream. By fsyncing
+ * that request, a follower grants the leader a lease. The lease starts when the request was sent,
+ * and lasts as long as the follower announced. Without a lease from every member, another node may
+ * be the leader, and local reads may be stale. A follower whose disk stalls cannot renew its lease,
+ * and is removed as if it were down.
  *
- * <p>A follower that is only slow ({@link FollowerPace}) or busy is dismissed if a majority of the
- * nodes and {@code min-replicas-to-write} remain without it.
+ * <p>A slow ({@link FollowerPace}) or busy follower is removed only if the remaining nodes are a
+ * majority and satisfy {@code min-replicas-to-write}.
  */
 class InSync {
-  /** Nothing may be acknowledged. */
+  /** The commit offset value meaning that no write may be acknowledged. */
   static final long NOTHING = CommitOffset.NOTHING;
 
   private static final int MARKS = 8;
   private static final int MARKS_PER_LEASE = 4;
 
   /**
-   * How long a member may take to become this node's replica in a new cluster, or after an
-   * election.
+   * How long an in-sync replica has to appear as this leader's replica in the Redis Cluster
+   * topology, after cluster creation or an election.
    */
   private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Why a follower is dismissed. */
+  /** The reason for removing a follower from the in-sync set. */
   private enum Fault {
     NONE,
     LEAVING,
@@ -49,35 +50,40 @@ class InSync {
     OUTSIDE_SHARD
   }
 
-  /** A node that commits wait for. */
+  /** A follower that must acknowledge each write before it commits. */
   private static final class Peer {
     final String node;
     String address;
 
-    /** When its last lease began, or when the leader began to wait for it. */
+    /**
+     * The start of the peer's latest lease; initially, when the leader began waiting for the peer.
+     */
     long since;
 
     @Nullable Follower follower;
 
-    /** The version with which it was last proposed as a member; 0 when it never was. */
+    /** The group version at which the peer's admission was last proposed; 0 if never. */
     long proposedAt;
 
     boolean isMember;
 
-    /** At or beyond this offset, the peer has every write that was acknowledged without it. */
+    /**
+     * The offset that the peer must reach to have all writes acknowledged before it joined or
+     * restarted.
+     */
     long floor;
 
     /** When the peer last reported that it was running a long command. */
     long busyAt = Long.MIN_VALUE / 2;
 
-    /** When the cluster last knew it as this leader's replica. */
+    /** When the cluster topology last showed the peer as this leader's replica. */
     long inShardAt;
 
-    /** When it was last given a read lease. */
+    /** When the peer was last given a read lease. */
     long leasedAt = Long.MIN_VALUE / 2;
 
     /**
-     * The reason for the last proposed dismissal. Never reset, because the voters may grant it
+     * Why the peer's removal was last proposed. Never reset, because the proposal may be granted
      * late.
      */
     Fault fault = Fault.NONE;
@@ -99,7 +105,7 @@ class InSync {
   /** The peak number of nodes in this epoch, including the leader. */
   private int nodes;
 
-  // A ring of recent marks: the end offset and the time of each ACK request.
+  // A ring buffer with the end offset and send time of recent lease-renewing ACK requests.
   private final long[] markOffsets = new long[MARKS];
   private final long[] markNanos = new long[MARKS];
   private int marks;
@@ -107,7 +113,10 @@ class InSync {
   /** Connections of nodes that are about to stop. */
   private final List<Follower> leaving = new ArrayList<>();
 
-  /** Earlier leaders may have acknowledged anything up to here. */
+  /**
+   * The offset at which this node began to lead. Earlier leaders may have acknowledged writes up to
+   * it.
+   */
   private final long beginning;
 
   private long committed;
@@ -145,7 +154,7 @@ class InSync {
     return committed;
   }
 
-  /** How many members there are besides this node. */
+  /** The number of in-sync replicas, excluding this leader. */
   int copies() {
     int count = 0;
     for (int i = 0; i < peers.size(); i++) {
@@ -154,13 +163,15 @@ class InSync {
     return count;
   }
 
-  /** Whether a mark is due, by the shortest lease of these followers. */
+  /**
+   * Whether it is time to request ACKs to renew the leases, based on the shortest follower lease.
+   */
   boolean isTimeToAsk(List<Follower> followers, long now) {
     long age = marks == 0 ? Long.MAX_VALUE : now - markNanos[(marks - 1) % MARKS];
     return followers.stream().anyMatch(follower -> age >= lease(follower) / MARKS_PER_LEASE);
   }
 
-  /** The length of a follower's lease: what it grants, and no more than this node's timeout. */
+  /** Returns the lease length that a follower grants, capped at this node's timeout. */
   long lease(@Nullable Follower follower) {
     Message.Hello hello = follower == null ? null : follower.hello();
     return hello == null
@@ -168,12 +179,12 @@ class InSync {
         : Math.min(timeout, TimeUnit.MILLISECONDS.toNanos(hello.leaseMillis()));
   }
 
-  /** How far a follower has confirmed the marks. */
+  /** Returns the offset that a follower has both applied and fsynced. */
   long confirmed(Follower follower) {
     return Math.min(follower.applied(), follower.durable());
   }
 
-  /** Records a mark that was appended to the stream and ends at {@code offset}. */
+  /** Records a lease-renewing ACK request that ends at {@code offset} in the replication stream. */
   void asked(long offset, long now) {
     int slot = marks % MARKS;
     markOffsets[slot] = offset;
@@ -181,13 +192,16 @@ class InSync {
     marks++;
   }
 
-  /** Whether a follower has confirmed a mark that is younger than its lease. */
+  /**
+   * Whether the follower's lease is valid: it has answered an ACK request sent within the lease
+   * length.
+   */
   boolean holdsLease(Follower follower, long now) {
     long start = leaseStart(follower);
     return start >= 0 && now - start < lease(follower);
   }
 
-  /** The time of the newest mark that it has confirmed; -1 for none. */
+  /** Returns the send time of the newest ACK request that the follower has answered; -1 if none. */
   private long leaseStart(Follower follower) {
     long confirmed = confirmed(follower);
     for (int i = marks - 1; i >= Math.max(0, marks - MARKS); i--) {
@@ -198,12 +212,15 @@ class InSync {
     return -1;
   }
 
-  /** Whether to probe the followers' pace. That is pointless unless one could be dismissed. */
+  /**
+   * Whether to measure the followers' ACK latency now. Skipped if no follower could be removed
+   * anyway.
+   */
   boolean isTimeToProbe(List<Follower> followers, long now) {
     return followers.size() > needed() && pace.isProbeDue(now);
   }
 
-  /** Records a pace probe: an ACK request that ends at {@code offset}. */
+  /** Records a latency probe: an ACK request that ends at {@code offset}. */
   void probed(List<Follower> followers, long offset, long now) {
     pace.probe(followers, this::isMember, needed(), offset, now);
   }
@@ -217,14 +234,14 @@ class InSync {
     return peer != null && peer.isMember;
   }
 
-  /** The number of followers that must remain after a working follower is dismissed. */
+  /** The number of in-sync replicas that must remain after a slow or busy follower is removed. */
   private int needed() {
     return Math.max(Math.max(1, nodes / 2), host.copiesWanted());
   }
 
   /**
-   * Whether enough healthy members would remain, including an electable one if this node is
-   * electable.
+   * Whether enough healthy in-sync replicas would remain without the given node. The last electable
+   * replica is never dispensable.
    */
   private boolean isDispensable(String node, long now) {
     List<Peer> others =
@@ -253,7 +270,7 @@ class InSync {
     }
   }
 
-  /** Whether that follower had every acknowledged write when it ran its reads. */
+  /** Whether the requesting follower had every acknowledged write when it ran these reads. */
   boolean hadAllAt(Message.Reads reads) {
     Peer peer = find(reads.node());
     return peer != null
@@ -262,7 +279,7 @@ class InSync {
   }
 
   /**
-   * Grants a read lease if possible: the member is not dismissed for {@link
+   * Tries to grant a read lease, which keeps the follower in the in-sync set for {@link
    * FollowerReads#LEASE_NANOS}.
    */
   boolean leaseForReads(String node, long now) {
@@ -283,14 +300,14 @@ class InSync {
     return hello == null ? -1 : hello.incarnation();
   }
 
-  /** The profiles of the nodes that are waited for, by their addresses. */
+  /** The profiles of the followers that must acknowledge writes, keyed by address. */
   Map<String, Profile> awaited() {
     Map<String, Profile> byAddress = new TreeMap<>();
     peers.forEach(peer -> byAddress.put(peer.address, profiles.of(peer.node)));
     return byAddress;
   }
 
-  /** Begins to wait for the followers that have caught up. */
+  /** Refreshes the peers' state, and starts requiring ACKs from followers that have caught up. */
   void look(List<Follower> followers, long now) {
     for (Follower follower : followers) {
       Peer peer = find(follower.node());
@@ -325,7 +342,7 @@ class InSync {
   }
 
   private void connect(Peer peer, Follower follower) {
-    // After a restart it may be on an older copy of its disk.
+    // A restarted follower may have been restored from an older disk snapshot.
     if (peer.follower == null || incarnation(peer.follower) != incarnation(follower)) {
       peer.floor = Math.max(committed, beginning);
     }
@@ -333,7 +350,9 @@ class InSync {
     peer.address = follower.address();
   }
 
-  /** Marks a node that is shutting down for dismissal; false if it is not connected. */
+  /**
+   * Schedules a stopping node's removal from the in-sync set. Returns false if it is not connected.
+   */
   boolean release(String node) {
     Peer peer = find(node);
     Follower follower = peer == null ? null : peer.follower;
@@ -344,8 +363,8 @@ class InSync {
   }
 
   /**
-   * The named member, or the best electable one if {@code node} is null. Returns null unless it
-   * could lead immediately.
+   * Picks the next leader: the named in-sync replica, or the best electable one if {@code node} is
+   * null. Returns null if no such replica could lead immediately.
    */
   @Nullable Follower successor(@Nullable String node, long now) {
     Follower best = null;
@@ -372,7 +391,7 @@ class InSync {
     return peers.stream().anyMatch(peer -> peer.isMember && profiles.of(peer.node).isElectable());
   }
 
-  /** Whether commits are waiting for a node that should be dismissed. */
+  /** Whether commits are waiting for a node that should be removed from the in-sync set. */
   boolean hasLostPeer(long now) {
     return peers.stream().anyMatch(peer -> isLost(peer, now));
   }
@@ -442,7 +461,7 @@ class InSync {
     return null;
   }
 
-  /** Whether a node may be a member: it has fsynced every acknowledged write. */
+  /** Whether the follower has fsynced every acknowledged write, and so may join the in-sync set. */
   boolean hasAll(Follower follower) {
     return follower.durable() >= Math.max(committed, beginning);
   }
@@ -459,7 +478,8 @@ class InSync {
         dismissed(peer, group);
       }
     }
-    // A proposal with an older version can no longer be granted.
+    // Stop waiting for peers whose admission can no longer be granted, because its group version is
+    // stale.
     peers.removeIf(
         peer -> !peer.isMember && peer.proposedAt != 0 && peer.proposedAt < group.version());
   }
@@ -491,7 +511,9 @@ class InSync {
         .formatted(what, peer.address, reason, group.members().size() - 1);
   }
 
-  /** Whether a lost node could not be dismissed for a whole timeout. */
+  /**
+   * Whether a silent follower's removal is overdue by a full timeout, implying unreachable voters.
+   */
   boolean isQuorumLost(long now) {
     return peers.stream()
         .anyMatch(peer -> Math.min(silence(peer, now), now - peer.busyAt) >= 2 * timeout);

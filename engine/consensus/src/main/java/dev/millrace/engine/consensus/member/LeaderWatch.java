@@ -3,23 +3,25 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 import java.util.concurrent.TimeUnit;
 
-/** A follower's side of one epoch: whom it follows, and whether that leader is still there. */
+/**
+ * Tracks which leader this follower replicates from in the current epoch, and detects its failure.
+ */
 final class LeaderWatch {
   private final Affiliation self;
   private final Host host;
   private final long timeout;
 
-  /** Empty if the link must be made again. */
+  /** The leader's address; empty if the replication link must be reopened. */
   private String address = "";
 
   private long epoch;
   private int priority;
   private long introducedInVersion;
 
-  /** Since when the leader cannot be reached; -1 while it can. */
+  /** When the leader became unreachable; -1 while it is reachable. */
   private long lostSince = -1;
 
-  /** Until then the leader's silence has a known and harmless cause. */
+  /** Until this time, the leader's silence is tolerated because it has reported a long command. */
   private long excusedUntil;
 
   LeaderWatch(Affiliation self, Host host, long timeout) {
@@ -60,19 +62,28 @@ final class LeaderWatch {
     host.follow(address, hello);
   }
 
-  /** Whether the link goes to this leader, and its greeting is still true. */
+  /**
+   * Whether the link goes to the group's leader, and the handshake's epoch and priority are still
+   * current.
+   */
   boolean follows(Group told) {
     return told.epoch() == epoch
         && told.leader().address().equals(address)
         && host.profile().priority() == priority;
   }
 
-  /** Makes {@link #follows} false, so that the next reply of the voters renews the link. */
+  /**
+   * Makes {@link #follows} false, so that the replication link is reopened after the next voter
+   * reply.
+   */
   void forgetLink() {
     address = "";
   }
 
-  /** Greets the other followers whenever they change, because one of them may lead next. */
+  /**
+   * Sends this node's profile to the other followers after each membership change, because any of
+   * them may lead next.
+   */
   void introduce(Group known) {
     if (known.version() == introducedInVersion || !known.has(self.node())) {
       return;
@@ -93,7 +104,9 @@ final class LeaderWatch {
     excusedUntil = 0;
   }
 
-  /** The leader has said that it runs a long command. */
+  /**
+   * Tolerates silence for another timeout, because the leader has reported a long-running command.
+   */
   void excuse() {
     excusedUntil = host.nanos() + timeout;
   }
@@ -120,10 +133,11 @@ final class LeaderWatch {
   }
 
   /**
-   * Whether the lost leader is to be replaced now.
+   * Whether it is time to replace the unreachable leader.
    *
-   * @param votersReplied when; without voters this node would desert a leader that waits for it
-   * @param leaseEnd when the lease expires that this node has granted
+   * @param votersReplied the time of the voters' last reply. If they are unreachable too, this node
+   *     keeps following, because the leader may be alive and waiting for it.
+   * @param leaseEnd the expiry time of the lease that this node granted
    */
   boolean hasWaitedEnough(long now, long votersReplied, long leaseEnd) {
     return isLost()

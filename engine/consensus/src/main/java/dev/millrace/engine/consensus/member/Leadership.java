@@ -8,14 +8,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One epoch as its leader sees it: renews the leases, accepts followers, records the commit offset
- * with the voters, and drains the held replies before a handover.
+ * The leader's work during one epoch: renews leases, accepts followers, records the commit offset
+ * with the voters, and drains held replies before a handover.
  */
 final class Leadership {
   /** The minimum interval between recording commit offsets with the voters. */
   private static final long CHECKPOINT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** A handover waits for an idle stream for a tenth of the timeout. */
+  /** A handover waits up to 1/10 of the timeout for the replication stream to stop growing. */
   private static final int QUIET_DIVISOR = 10;
 
   private static final String NOT_ENOUGH = "NOREPLICAS Not enough good replicas to write.";
@@ -23,13 +23,14 @@ final class Leadership {
       "NOREPLICAS This node cannot confirm its leadership: it can reach neither its in-sync"
           + " replicas nor the voters.";
 
-  /** A handover under way: commands are refused until those before it are committed. */
+  /** A leadership handover in progress. New commands are refused while earlier writes commit. */
   private static final class Handover {
     final Follower successor;
     final long since;
 
     /**
-     * The stream's end offset, captured at the first tick because the request arrives mid-round.
+     * The offset to commit before handing over. It is set at the next tick, because the handover
+     * request arrives in the middle of an executor loop iteration.
      */
     long drainTo = Long.MAX_VALUE;
 
@@ -51,8 +52,8 @@ final class Leadership {
   private boolean quorumLost;
   private long nextCheckpoint;
 
-  // An fsync may end inside a transaction, which a restart drops. So offsets that are compared with
-  // other nodes' disks are sampled between two rounds.
+  // These offsets are compared with other nodes' AOFs, so they are sampled between executor loop
+  // iterations. An fsynced offset could fall inside a transaction, which a restart would discard.
   private long seenEnd;
   private long lastWrite;
   private long awaited;
@@ -172,7 +173,10 @@ final class Leadership {
     return inSync.proposal(name, group, self, now);
   }
 
-  /** Requests an immediate checkpoint; returns whether the voters' offset covers the last write. */
+  /**
+   * Schedules recording the commit offset with the voters. Returns whether their record already
+   * covers the last write.
+   */
   boolean recordCommit() {
     nextCheckpoint = 0;
     return group.committed() >= lastWrite;
@@ -181,11 +185,13 @@ final class Leadership {
   void learn(Group told) {
     int copies = told.members().size() - 1;
     if (copies < copies() && copies < host.copiesWanted()) {
-      // Without the dismissed node, the writes that wait for it would count as committed.
+      // Fail the pending writes. Otherwise they would commit with fewer than min-replicas-to-write
+      // replicas.
       host.giveUpReplies();
     }
     if (told.version() != group.version()) {
-      // A roll call skips dismissed nodes, so record the commit offset with the voters now.
+      // Record the commit offset with the voters now, because a restarted node does not compare
+      // offsets with removed replicas (see RollCall).
       nextCheckpoint = 0;
       host.tickSoon();
     }
@@ -193,7 +199,7 @@ final class Leadership {
     inSync.learn(told);
   }
 
-  /** Decides on a message about this group and epoch. */
+  /** Handles a message addressed to this group and epoch, and returns the reply. */
   Verdict receive(Message message) {
     return switch (message) {
       case Message.Hello hello -> greet(hello);
@@ -226,7 +232,7 @@ final class Leadership {
     if (!host.ownsSlots(reads.slots())) {
       return Verdict.SLOT_MOVED;
     }
-    // A lease would not cover the ownership of slots.
+    // Grant no read lease in cluster mode, because slots could move during the lease.
     return !host.isInCluster() && inSync.leaseForReads(reads.node(), host.nanos())
         ? Verdict.LEASED
         : Verdict.OK;
@@ -268,14 +274,18 @@ final class Leadership {
     return successor != null;
   }
 
-  /** The successor, once everything before the handover is committed; until then null. */
+  /**
+   * Returns the next leader once all writes from before the handover are committed; until then
+   * null.
+   */
   @Nullable Follower readySuccessor() {
     Handover under = handover;
     if (under == null) {
       return null;
     }
-    // A node that is ahead of the successor, even by a PING, has to roll back. So wait for the
-    // whole stream, unless expiry keeps it growing.
+    // Hand over only when the whole replication stream is committed, because any node ahead of the
+    // new leader must roll back, even for a PING. Key expiry can keep the stream growing, so after
+    // a deadline settle for drainTo.
     boolean isOverdue = host.nanos() - under.since >= timeout / QUIET_DIVISOR;
     return committedOffset() >= (isOverdue ? under.drainTo : host.end()) ? under.successor : null;
   }

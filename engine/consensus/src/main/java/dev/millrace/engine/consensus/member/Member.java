@@ -43,11 +43,11 @@ public class Member implements CommitOffset.Source {
     FOLLOWING,
     /** A candidate, after losing the leader. */
     STANDING,
-    /** The leader. */
+    /** Serving as the leader. */
     LEADING
   }
 
-  /** Allows for clock rates that differ by 10 %. */
+  /** Adds a 10 % margin to leases, to allow for clocks that run at different rates. */
   private static final int MARGIN_DIVISOR = 10;
 
   /** The number of times that the voters are polled per timeout. */
@@ -83,9 +83,9 @@ public class Member implements CommitOffset.Source {
    * Creates the state machine at startup.
    *
    * @param name the group's name
-   * @param timeoutMillis the lease that this node grants, and the longest that it relies on
+   * @param timeoutMillis the lease length granted as a follower, and the cap on leases as leader
    */
-  @SuppressWarnings("this-escape") // The voters are not asked before the first tick.
+  @SuppressWarnings("this-escape") // Safe: no callback runs before the first tick.
   public Member(String name, long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
     this.name = name;
     this.timeout = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
@@ -93,12 +93,12 @@ public class Member implements CommitOffset.Source {
     requests = new VoterRequests(voters, host, timeout / POLLS_PER_TIMEOUT, this::onAnswer);
     self = new Affiliation(name, identity, host);
     disk = new DiskWatch(host, 2 * timeout);
-    // It may have granted a lease just before the restart, under another consensus-timeout.
+    // A lease granted just before the restart may have used a longer consensus-timeout.
     long longest = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMillis, identity.leaseMillis()));
     rollCall = new RollCall(name, self, host, timeout);
 
     watch = new LeaderWatch(self, host, timeout);
-    // The leader may have to dismiss another follower before it can commit.
+    // Allow two timeouts: the leader may have to remove a failed follower before committing.
     reads = new FollowerReads(self, host, 2 * timeout, this::groupIfReadable);
     peers = new Peers(this, self, host, watch);
     long mayLeadFrom = host.nanos() + promise(longest);
@@ -158,7 +158,7 @@ public class Member implements CommitOffset.Source {
     return peers;
   }
 
-  /** Null unless this node leads. */
+  /** The leader's state, or null if this node is not the leader. */
   @Nullable Leadership leadership() {
     return leadership;
   }
@@ -168,7 +168,7 @@ public class Member implements CommitOffset.Source {
     return leadership != null && leadership.refusal(false, 0) == null;
   }
 
-  /** Whether this node follows a leader that it hears from. */
+  /** Whether this node is a follower and is receiving data from its leader. */
   public final boolean hearsLeader() {
     return state == State.FOLLOWING && host.silence() >= 0 && !watch.isLost();
   }
@@ -191,9 +191,7 @@ public class Member implements CommitOffset.Source {
         : NO_LEADER;
   }
 
-  /**
-   * Whether this node leads, or follows and could replace the leader without waiting for others.
-   */
+  /** Whether this node is a serving leader, or a follower that could take over at once. */
   public boolean isInSync() {
     if (leadership != null) {
       return departure == null && isServing();
@@ -308,12 +306,12 @@ public class Member implements CommitOffset.Source {
       return isElected(known) ? null : candidacy.answerRollCall(known);
     }
     if (state != State.STANDING) {
-      // Report the offset early, so that the best candidate is known before any may lead.
+      // Report the offset now, so that candidates are ranked before the lease expires.
       return watch.isLost() ? candidacy.stand(known) : null;
     }
     boolean isUnanswered = now - Math.max(requests.lastReply(), candidacy.since()) >= 2 * timeout;
     if (isUnanswered && !known.leader().node().equals(self.node())) {
-      // No voter can be reached: the leader may be alive, and waiting for this node.
+      // The voters are unreachable. Follow the old leader again, in case it is still alive.
       follow(known);
       return null;
     }
@@ -340,8 +338,8 @@ public class Member implements CommitOffset.Source {
   }
 
   /**
-   * Reads the group through the Raft log, by a proposal that changes nothing. A single voter may be
-   * out of date, and a restarted node that followed an old leader would discard committed writes.
+   * Reads the group through the Raft log, with a no-op proposal. A single voter could name an old
+   * leader, and following that leader after a restart would discard committed writes.
    */
   void askQuorum(Consumer<@Nullable Answer> then) {
     requests.propose(new Proposal.Stand(name, self.groupId(), 0, self.node(), host.end()), then);
@@ -380,7 +378,7 @@ public class Member implements CommitOffset.Source {
   }
 
   private void learn(Group told, String formerLeader) {
-    // A leader is exempt, because it reports its commit offset in its next hello.
+    // A leader skips this check: its next handshake as a follower reports its commit offset.
     if (leadership == null && holdsBypassedWrites(told)) {
       if (state != State.SEARCHING) {
         host.await();
@@ -444,7 +442,7 @@ public class Member implements CommitOffset.Source {
     return host.end() >= told.committed();
   }
 
-  /** Starts leading after an election, once no other leader holds a lease from this node. */
+  /** Starts leading after an election, once the lease granted to the old leader has expired. */
   private void begin(Group elected, String formerLeader) {
     becomeCandidate("Elected for epoch " + elected.epoch() + ": waiting until this node may lead");
     if (host.nanos() < candidacy.mayLeadFrom() || (hasBadDisk() && elected.members().size() > 1)) {
@@ -473,13 +471,13 @@ public class Member implements CommitOffset.Source {
   private void becomeCandidate(String reason) {
     if (state != State.STANDING) {
       host.await();
-      // A lease begins before the leader sends the request that renews it.
+      // The old leader's lease began no later than the last data received from that leader.
       candidacy.begin(host.lastHeard() + promise(timeout));
       enter(State.STANDING, reason);
     }
   }
 
-  /** If eligible, runs to replace this epoch's leader without deferring to other candidates. */
+  /** Becomes a candidate at once if eligible, without waiting for better candidates. */
   boolean standAtOnce(long epoch) {
     Group known = group;
     if (known == null || known.epoch() != epoch || leadership != null || !mayLead(known)) {
@@ -554,7 +552,7 @@ public class Member implements CommitOffset.Source {
     watch.follow(told);
   }
 
-  /** Checks whether the leader is still there. */
+  /** Monitors the leader, and becomes a candidate if the leader stays unreachable. */
   private void watch(long now) {
     if (watch.check(now)) {
       lookSoon();
@@ -589,7 +587,7 @@ public class Member implements CommitOffset.Source {
 
   private void resign(Leadership present, @Nullable Follower successor, String reason) {
     stepDown(present, reason);
-    // If the successor fails to take over, this node stands again.
+    // If the successor fails to take over, this node becomes a candidate again.
     candidacy.begin(host.nanos() + promise(timeout));
     Optional<Departure> stop = Optional.ofNullable(departure);
     if (group != null && successor != null) {

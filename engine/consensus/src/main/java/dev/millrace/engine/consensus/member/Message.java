@@ -12,16 +12,17 @@ public sealed interface Message {
   /** The epoch that the message is about. */
   long epoch();
 
-  /** The line that {@link #of} reads. */
+  /** Encodes the message as one line, which {@link #of} parses. */
   String text();
 
   /**
    * The handshake of every replication link. Identifies the follower and the expected leader.
    *
    * @param leader the name of the expected leader
-   * @param leaseMillis how long the follower will not replace the leader after hearing from it
+   * @param leaseMillis how long after each contact the follower promises not to replace the leader
    * @param committed the highest offset that the follower knows to be acknowledged
-   * @param profile also needed by the other followers, which get this message without a link
+   * @param profile the follower's properties; the other followers need them too, so they also
+   *     receive this message
    */
   record Hello(
       String groupId,
@@ -51,7 +52,10 @@ public sealed interface Message {
     }
   }
 
-  /** A node with keys and without a group asks whether the leader's stream contains its own. */
+  /**
+   * Asks the leader whether it has all of the sender's data. Sent by a node that has keys but no
+   * group.
+   */
   record Join(String groupId, long epoch, String replicationId, long offset) implements Message {
     @Override
     public String text() {
@@ -60,10 +64,10 @@ public sealed interface Message {
   }
 
   /**
-   * A follower asks its leader to confirm reads that it has run: see {@link FollowerReads}.
+   * Asks the leader to confirm reads that a follower has run; see {@link FollowerReads}.
    *
-   * @param from no read ran before this offset
-   * @param to no read ran after this offset
+   * @param from the lowest replication offset at which a read ran
+   * @param to the highest replication offset at which a read ran
    * @param slots in a cluster, the slots that were read, encoded as one token
    */
   record Reads(
@@ -98,17 +102,19 @@ public sealed interface Message {
 
   /** The type of a {@link Notice}. The names are sent over the network. */
   enum Kind {
-    /** To the leader: hand over to the sender. */
+    /** Asks the leader to hand leadership over to the sender. */
     HAND_OVER,
-    /** To the leader: the sender is about to stop. */
+    /** Tells the leader that the sender is about to shut down. */
     LEAVING,
-    /** To the leader: does the sender have every acknowledged write? */
+    /** Asks the leader whether the sender has every acknowledged write. */
     CONFIRM,
-    /** To the successor: the sender never serves this epoch again, so its lease is void. */
+    /**
+     * Tells the next leader that the sender has stepped down for this epoch and released its lease.
+     */
     RESIGNED,
-    /** From a new leader: ask the voters now. */
+    /** Announces a new leader, so that the receiver polls the voters immediately. */
     ELECTED,
-    /** Between a leader and a follower: the sender is silent because it runs a long command. */
+    /** Tells the leader or a follower that the sender is alive but running a long command. */
     BUSY
   }
 

@@ -3,12 +3,12 @@ package dev.millrace.engine.consensus.member;
 /**
  * A node's identity, persisted across restarts.
  *
- * @param node its name
+ * @param node the node's name
  * @param incarnation identifies one start of the process
- * @param group the ID of its group; empty for none
+ * @param group the ID of the node's group; empty for none
  * @param epoch the latest known epoch of that group
- * @param leaseMillis the longest lease that a leader may hold from it
- * @param committed its commit offset when it last stepped down
+ * @param leaseMillis the longest lease granted by this node that may still be valid
+ * @param committed the commit offset when this node last stepped down as leader
  */
 public record NodeIdentity(
     String node,
@@ -25,8 +25,9 @@ public record NodeIdentity(
   /**
    * Returns the identity for the next incarnation.
    *
-   * @param step positive and random, so that two starts from copies of one disk differ
-   * @param nextLeaseMillis the lease that it will grant
+   * @param step added to the incarnation; positive and random, so that nodes started from copies of
+   *     one disk differ
+   * @param nextLeaseMillis the lease length that the new incarnation will grant
    */
   public NodeIdentity startedAgain(long step, long nextLeaseMillis) {
     long longest = Math.max(leaseMillis, nextLeaseMillis);

@@ -6,8 +6,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Receives other nodes' messages and records them for the next tick of the {@link Member}. It never
- * changes the role itself, because messages arrive in the middle of a round.
+ * Receives other nodes' messages and records them for the next tick of the {@link Member}. This
+ * class never changes the node's role, because messages arrive in the middle of an executor loop
+ * iteration.
  */
 public final class Peers {
   private final Member member;
@@ -29,13 +30,13 @@ public final class Peers {
     return profiles;
   }
 
-  /** The profiles of the nodes that this leader waits for, by their addresses. */
+  /** The profiles of the followers that must acknowledge this leader's writes, keyed by address. */
   public Map<String, Profile> awaited() {
     Leadership leadership = member.leadership();
     return leadership == null ? Map.of() : leadership.inSync().awaited();
   }
 
-  /** Decides on a message from another node. */
+  /** Handles a message from another node and returns the reply. */
   public Verdict receive(Message message) {
     Group known = member.group();
     if (known == null || !known.id().equals(message.groupId())) {
@@ -64,7 +65,9 @@ public final class Peers {
     return Verdict.OK;
   }
 
-  /** Whether this verdict on a follower's reads must pass the reply gate. */
+  /**
+   * Whether confirming a follower's reads must wait until the writes that they saw are committed.
+   */
   public boolean mustCommitFirst(Message.Reads reads, Verdict verdict) {
     return (verdict == Verdict.OK || verdict == Verdict.LEASED) && member.committed() < reads.to();
   }
@@ -77,7 +80,10 @@ public final class Peers {
     }
   }
 
-  /** The BUSY notices by address: a leader notifies its members, and a member its leader. */
+  /**
+   * Returns the BUSY notices to send, keyed by address. A leader notifies its in-sync replicas, and
+   * a replica notifies its leader.
+   */
   public Map<String, Message> busyNotices() {
     Group known = member.group();
     Map<String, Message> notices = new TreeMap<>();

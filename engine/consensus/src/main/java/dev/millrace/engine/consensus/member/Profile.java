@@ -11,10 +11,9 @@ import java.util.TreeSet;
  * @param abilities the write commands and value types that it can apply; empty if unknown
  */
 public record Profile(int priority, String clusterNode, Set<String> abilities) {
-  /** The default for a node that has sent no hello, or whose release sends no profile. */
+  /** The default profile, used before a node's handshake and for older releases that send none. */
   public static final Profile UNKNOWN = new Profile(100, "", Set.of());
 
-  /** Copies the abilities. */
   public Profile {
     abilities = Set.copyOf(abilities);
   }

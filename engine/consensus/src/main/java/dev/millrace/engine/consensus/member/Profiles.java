@@ -3,14 +3,14 @@ package dev.millrace.engine.consensus.member;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
-/** The latest {@link Profile} of each node that has introduced itself to this one. */
+/** Stores the latest {@link Profile} of each node that has sent a handshake to this node. */
 public final class Profiles {
-  /** Every replaced disk is another node (L7). */
+  /** Limits the map's size, because each disk replacement creates a new node name (law L7). */
   private static final int NODES_MAX = 64;
 
   private final SequencedMap<String, Profile> byNode = new LinkedHashMap<>();
 
-  /** Replaces what is known of a node. */
+  /** Stores a node's profile, evicting the oldest entry if the map is full. */
   public void put(String node, Profile profile) {
     byNode.putLast(node, profile);
     if (byNode.size() > NODES_MAX) {
@@ -18,7 +18,7 @@ public final class Profiles {
     }
   }
 
-  /** Never null. */
+  /** Returns a node's profile, or {@link Profile#UNKNOWN} if none is stored. */
   public Profile of(String node) {
     return byNode.getOrDefault(node, Profile.UNKNOWN);
   }

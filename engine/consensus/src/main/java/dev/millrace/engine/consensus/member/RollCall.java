@@ -10,13 +10,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents a restarted node from leading while another member may have more data.
+ * Prevents a restarted node from leading while another in-sync replica may have more data.
  *
- * <p>A node cannot distinguish its disk from a recent snapshot of it, and the voters' commit offset
- * lags slightly. So until a leader has confirmed its data, it leads only after every other member
- * has reported an offset no greater than its own. If a member stays unreachable, the node leads
- * after a long wait. The voters record that, so that the absent member does not roll back
- * automatically.
+ * <p>A restarted node cannot tell whether its disk was restored from a recent snapshot. The voters
+ * cannot tell either, because their commit offset lags slightly. So unless a leader has confirmed
+ * its data, the node asks all other members for their offsets (a roll call). It leads only if none
+ * is ahead.
+ *
+ * <p>If a member stays unreachable, the node leads after a long wait. The voters record the absent
+ * member, so that it does not roll back automatically when it returns.
  */
 final class RollCall {
   private static final int PATIENCE_TIMEOUTS = 30;
@@ -25,7 +27,7 @@ final class RollCall {
 
   private enum Step {
     CALLING,
-    /** The voters know that this node waits no longer. */
+    /** This node has told the voters that it stopped waiting for the other members. */
     BYPASSING,
     /** This node's disk is known to be up to date. */
     CONFIRMED
@@ -46,7 +48,10 @@ final class RollCall {
   private long nextPoll;
   private final Set<String> called = new HashSet<>();
 
-  /** The group as read through the Raft log; a single voter may still have the erased reports. */
+  /**
+   * The group as read through the Raft log. A single voter could still return outdated offset
+   * reports.
+   */
   private @Nullable Group latest;
 
   RollCall(String name, Affiliation self, Host host, long timeout) {
@@ -57,17 +62,17 @@ final class RollCall {
     epochAtStart = self.identity().epoch();
   }
 
-  /** Records that this node has every acknowledged write, or will have before it is readmitted. */
+  /** Ends the check: this node has every acknowledged write, or must catch up anyway to rejoin. */
   void confirm() {
     step = Step.CONFIRMED;
   }
 
-  /** Whether another member may have acknowledged writes that this node lacks. */
+  /** Whether this node may be missing acknowledged writes that another member has. */
   boolean isNeeded(Group known) {
     return step != Step.CONFIRMED && known.members().size() > 1;
   }
 
-  /** Asks the leader that this node follows to confirm its data. */
+  /** Asks the current leader to confirm that this node has every acknowledged write. */
   void askLeader(Group known) {
     if (step == Step.CONFIRMED || isAskingLeader) {
       return;
@@ -85,8 +90,8 @@ final class RollCall {
   }
 
   /**
-   * The offset to report. It is capped for a disk from an earlier epoch, whose tail may have been
-   * rolled back since.
+   * Returns the offset to report to the voters. Data from an earlier epoch is capped at the commit
+   * offset, because the group may have rolled back the rest.
    */
   long offset(Group known) {
     boolean isOld = isNeeded(known) && epochAtStart < known.epoch();
@@ -99,7 +104,7 @@ final class RollCall {
         || (epoch == known.epoch() && (step == Step.BYPASSING || awaited(known).isEmpty()));
   }
 
-  /** The next proposal of a roll call that is not over; null while it waits. */
+  /** Returns the next proposal needed to collect the members' offsets, or null while waiting. */
   @Nullable Proposal next(Group known, long now) {
     if (epoch != known.epoch()) {
       epoch = known.epoch();
@@ -126,7 +131,7 @@ final class RollCall {
   private boolean hasTimedOut(Group known, long now) {
     List<String> awaited = awaited(known);
     List<String> addresses = awaited.stream().map(node -> known.members().get(node)).toList();
-    // A member with more data is running a roll call too, which must end first.
+    // Wait twice as long if another member has more data, so that its own wait ends first.
     boolean isBehind = awaited.stream().anyMatch(other -> known.reported(other) > offset(known));
     long patience = Math.min(PATIENCE_TIMEOUTS * timeout, PATIENCE_MAX_NANOS) * (isBehind ? 2 : 1);
     if (now - since >= patience) {

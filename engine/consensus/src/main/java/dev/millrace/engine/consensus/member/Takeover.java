@@ -5,9 +5,9 @@ import dev.millrace.engine.consensus.group.Group;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's request that this node lead. An in-sync replica asks the leader to hand over, or
- * stands for election if the leader does not reply; neither loses a write. Any other node leads
- * only by force.
+ * An operator's request to make this node the leader. An in-sync replica asks the leader to hand
+ * over, or starts an election if the leader does not reply. No write is lost in either case. A node
+ * that is not in sync needs FORCE.
  */
 public final class Takeover {
   /** Whether the operator accepts data loss. */
@@ -25,10 +25,10 @@ public final class Takeover {
    */
   public record Outcome(boolean leads, String text) {}
 
-  /** Is called once, with the outcome. */
+  /** A callback that receives the takeover's outcome exactly once. */
   @FunctionalInterface
   public interface Listener {
-    /** The takeover has ended. */
+    /** Called when the takeover has succeeded or failed. */
     void ended(Outcome outcome);
   }
 

@@ -22,7 +22,7 @@ public enum Verdict {
     this.reason = reason;
   }
 
-  /** The verdict as part of a sentence about the node that gave it. */
+  /** Explains the verdict for log and error messages. In the text, "it" is the replying node. */
   public String reason() {
     return reason;
   }

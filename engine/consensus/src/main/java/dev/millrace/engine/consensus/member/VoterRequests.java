@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's requests to the voters: which are open, when the next poll is due, and when the voters
- * last replied.
+ * Tracks a node's requests to the voters: the number in flight, the next poll time and the last
+ * reply time.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,9 +21,9 @@ final class VoterRequests {
   private long lastReply;
 
   /**
-   * The first poll is due at once.
+   * Creates the tracker, with the first poll due immediately.
    *
-   * @param heard gets every reply, before the callback of its request
+   * @param heard receives every reply, before the request's own callback runs
    */
   VoterRequests(Voters voters, Host host, long pollNanos, Consumer<Answer> heard) {
     this.voters = voters;
@@ -54,13 +54,13 @@ final class VoterRequests {
     nextPoll = 0;
   }
 
-  /** Asks any one voter about a group that exists. */
+  /** Reads the state of an existing group from any single voter. */
   void look(String group, Runnable then) {
     open++;
     voters.look(
         group,
         answer -> {
-          // A voter that does not know the group lags behind the others.
+          // Ignore a voter that does not know the group, because that voter is lagging.
           ended(answer == null || answer.group() == null ? null : answer);
           then.run();
         });

@@ -8,11 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a voter that may have lost Raft entries from voting until it has them again. Otherwise it
- * could form a majority with a voter that lags, and the two would discard committed decisions. A
- * marker file carries this across a restart.
+ * Prevents a voter that may have lost Raft log entries from voting until it has caught up.
+ * Otherwise it could form a majority with a lagging voter and discard committed entries. A marker
+ * file keeps the restriction across restarts.
  *
- * <p>Owned by: the starting thread, then the health thread; the queries are for any.
+ * <p>Owned by: the startup thread, then the health thread; any thread may call the getters.
  */
 final class CatchUp {
   private final Path marker;
@@ -40,8 +40,8 @@ final class CatchUp {
   }
 
   /**
-   * When every voter replies and none leads, the one with the most up-to-date log has all that is
-   * left of the history, so electing it loses nothing.
+   * Allows a vote for the voter with the most up-to-date log, if all voters are reachable and none
+   * leads. That voter has every surviving entry, so electing it loses nothing.
    */
   void consider(List<VoterReport> all) {
     boolean isDecidable =
@@ -73,10 +73,10 @@ final class CatchUp {
   }
 
   /**
-   * Whether a voter may start to vote: it leads, has all of the leader's log, or is in a majority
-   * that is founding the Raft group.
+   * Whether this voter may start voting. It must be the leader, have the leader's whole log, or be
+   * part of a majority that is bootstrapping the Raft group.
    *
-   * @param own taken after the reports of the others
+   * @param own this voter's report, taken after the other reports
    */
   static boolean isComplete(VoterReport own, List<VoterReport> others) {
     if (!own.voters().contains(own.voter())) {
@@ -84,7 +84,8 @@ final class CatchUp {
     }
     VoterReport leader = VoterReport.leaderOf(others);
     if (leader != null) {
-      // An applied entry is committed, so it is the leader's entry and not one of an older term.
+      // Compare the applied index: applied entries are committed, so they cannot be leftovers of an
+      // older term.
       return leader.lastIndex() >= 0 && own.appliedIndex() >= leader.lastIndex();
     }
     List<VoterReport> reachable = others.stream().filter(VoterReport::isReachable).toList();
@@ -94,9 +95,9 @@ final class CatchUp {
   }
 
   /**
-   * Whether this voter has reached the index that the current leader had when first seen, which
-   * covers any lost entries. Under a steady flow of proposals it might never reach the leader's
-   * latest entry.
+   * Whether this voter has recovered any lost log entries. The target is the last index in the
+   * first report from the current leader. The target is fixed because, under steady load, the voter
+   * might never reach the leader's newest entry.
    */
   boolean hasWhatItLost(VoterReport own, @Nullable VoterReport leader) {
     if (leader == null) {
@@ -108,7 +109,7 @@ final class CatchUp {
     return isComplete(own, List.of(firstLeader));
   }
 
-  /** Whether the leader has seen this voter commit entries that it no longer has. */
+  /** Whether this voter's log ends before the commit index that the leader has recorded for it. */
   static boolean hasLostEntries(VoterReport own, VoterReport leader) {
     return leader.commitIndexes().getOrDefault(own.voter(), -1L) > own.lastIndex();
   }

@@ -10,23 +10,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells this deployment's voters from those of another, which may have the same names, addresses
- * and password. The voters commit a random ID to their Raft log and send it with every call.
+ * Distinguishes this deployment's voters from those of other deployments, which may use the same
+ * names, addresses and password. The voters commit a random deployment ID to their Raft log and
+ * send it with every call.
  *
- * <p>A voter has no ID while its directory is new, or until all voters are upgraded. If either end
- * of a call has none, the caller must have the same ID as the voter that answers at its address.
+ * <p>A voter has no ID while its directory is new, or until all voters are upgraded. If either side
+ * of a call has no ID, the caller is verified by calling its address back. The reply must carry the
+ * same ID as the call.
  *
  * <p>Threads: any.
  */
 final class Deployment {
-  /** The placeholder for a voter without a deployment ID. */
+  /** The value used while a voter has no deployment ID. */
   static final String NO_ID = "";
 
   /** Whether a caller belongs to this deployment. */
   enum Membership {
     OURS,
     FOREIGN,
-    /** It may be ours; the next reply from its address decides. */
+    /** Not known yet. The next reply from the caller's address will decide. */
     UNVERIFIED
   }
 
@@ -50,7 +52,7 @@ final class Deployment {
     listed = Set.copyOf(voters);
   }
 
-  /** Records the ID with which that address has replied; null from a release without IDs. */
+  /** Records the deployment ID in a voter's reply. The ID is null for releases that send none. */
   void replied(ReplicaOf voter, @Nullable String id) {
     if (id == null) {
       ofEarlierRelease.add(voter);
@@ -67,7 +69,8 @@ final class Deployment {
       return own.equals(id) ? Membership.OURS : Membership.FOREIGN;
     }
     String reported = caller == null ? null : reportedIds.get(caller);
-    // An upgrade keeps its quorum even while a name does not resolve here.
+    // Accept a listed voter that has not replied yet, so that an upgrade keeps its quorum even if
+    // that voter's host name does not resolve here.
     boolean isOurs =
         reported == null
             ? own.equals(id) && (caller == null || listed.contains(caller))
@@ -75,15 +78,15 @@ final class Deployment {
     return isOurs ? Membership.OURS : Membership.UNVERIFIED;
   }
 
-  /** Whether one of these voters, or this one, has no ID as far as is known. */
+  /** Whether this voter or any of the given voters is known to have no deployment ID. */
   boolean isMissingAmong(List<ReplicaOf> others) {
     return id().equals(NO_ID) || others.stream().map(reportedIds::get).anyMatch(NO_ID::equals);
   }
 
   /**
-   * The ID that the Raft leader should propose now, or null. An earlier release would drop the ID
-   * from its snapshots and could later help to choose a second one, so this waits until no voter
-   * can be running one.
+   * Returns the deployment ID that the Raft leader should propose now, or null. Nothing is proposed
+   * while any voter may run an earlier release. Such a voter would drop the ID from its snapshots,
+   * and could later help commit a different ID.
    *
    * @param others fresh reports of all other voters
    * @param isFounder whether this leader has created the Raft log
@@ -99,7 +102,7 @@ final class Deployment {
     if (!id().equals(NO_ID)) {
       return id();
     }
-    // Another voter's ID is not copied: that voter could be a foreign one at our address.
+    // Never adopt another voter's ID, because that address may be held by a different deployment.
     boolean isFirst = replying.stream().map(reportedIds::get).allMatch(NO_ID::equals);
     return isFirst ? UUID.randomUUID().toString() : null;
   }

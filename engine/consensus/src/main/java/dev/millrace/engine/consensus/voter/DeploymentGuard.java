@@ -23,9 +23,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps calls on the Raft port within one {@link Deployment}, and between the two voters that they
- * name. Ratis checks neither: all deployments have the same Raft group ID, which is part of every
- * voter's directory and of every call of earlier releases.
+ * Rejects Raft calls that come from another {@link Deployment} or reach the wrong voter. Ratis
+ * detects neither case. All deployments share one Raft group ID, which is built into existing voter
+ * directories and the calls of earlier releases.
  *
  * <p>Threads: gRPC's.
  */
@@ -37,7 +37,9 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
       Metadata.Key.of("millrace-deployment", Metadata.ASCII_STRING_MARSHALLER);
   private static final String GROUP_INFO = "groupInfo";
 
-  /** Read-only calls, whose replies a voter needs to verify its callers. */
+  /**
+   * Read-only calls that unverified callers may make, because voters use them to verify each other.
+   */
   private static final Set<String> QUERIES = Set.of(GROUP_INFO, "groupList");
 
   /** The first call to a voter that is being added, which may not know the caller yet. */
@@ -54,7 +56,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
     this.faults = faults;
   }
 
-  /** Whether the other voters should be asked for their IDs; true once for each occasion. */
+  /** Returns and clears the flag that requests a new query of the other voters' deployment IDs. */
   boolean takeVerificationRequest() {
     return hasUnverifiedCaller.getAndSet(false);
   }
@@ -95,7 +97,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
     };
   }
 
-  /** Whether an incoming call is served. */
+  /** Returns OK if an incoming call may be served, or else the status with which to reject it. */
   Status check(MethodDescriptor<?, ?> method, Metadata headers, @Nullable ReplicaOf addressee) {
     ReplicaOf caller = RaftPortGuard.senderOf(headers);
     if (addressee != null && !addressee.equals(self)) {

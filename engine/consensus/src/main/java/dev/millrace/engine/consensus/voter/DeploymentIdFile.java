@@ -8,21 +8,27 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deployment ID, once it is committed. It is in the Raft log too, but a restarted voter applies
- * that only after a leader has called, and needs the ID to check that call.
+ * Stores the committed deployment ID in its own file. The copy in the Raft log is not enough: a
+ * restarted voter applies the log only after a leader has called, and needs the ID to verify that
+ * call.
  */
 final class DeploymentIdFile {
-  /** A single token with no group state, so earlier releases skip it in logs and snapshots. */
+  /**
+   * Prefix of the deployment ID entry. The entry is a single token, so earlier releases skip it in
+   * Raft logs and snapshots.
+   */
   private static final String PREFIX = "@deployment=";
 
   private final Path path;
 
-  /** The file in Ratis's directory for the group, so that it is deleted with the Raft log. */
+  /**
+   * Places the file in Ratis's group directory, so that it is deleted together with the Raft log.
+   */
   DeploymentIdFile(Path directory) {
     path = directory.resolve("deployment");
   }
 
-  /** The ID as an entry of the Raft log, a line of a snapshot, and the content of the file. */
+  /** Formats the deployment ID for storage in the Raft log, in snapshots and in this file. */
   static String lineOf(String id) {
     return PREFIX + id;
   }

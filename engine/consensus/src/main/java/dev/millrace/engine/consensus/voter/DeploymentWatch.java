@@ -55,7 +55,10 @@ final class DeploymentWatch {
     }
   }
 
-  /** Also asks voters that were added while this one was away: one of them may lead. */
+  /**
+   * Asks all voters for their deployment IDs. This includes voters added while this one was down,
+   * because one of them may be the leader.
+   */
   private void askAllForTheirIds(VoterReport own) {
     Set<ReplicaOf> known = new HashSet<>(named);
     known.addAll(own.voters());

@@ -11,11 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The machines of voters that run a release without a password on the Raft port. A rolling upgrade
- * needs their calls, which carry none. Accepting them opens nothing that is not open already:
- * whatever reaches such a voter's own Raft port can change the voters' state.
+ * Tracks the IP addresses of voters on old releases, which have no password on the Raft port.
+ * During a rolling upgrade, their unauthenticated calls must be accepted. This adds no exposure,
+ * because anyone who can reach an old voter's Raft port can already change the Raft state.
  *
- * <p>Threads: one calls {@link #refresh}; {@link #isAt} is for any.
+ * <p>Threads: one thread calls {@link #refresh}; any thread may call {@link #isAt}.
  */
 final class EarlierVoters {
   private static final Logger LOG = LoggerFactory.getLogger(EarlierVoters.class);
@@ -27,7 +27,7 @@ final class EarlierVoters {
   private volatile Set<InetAddress> addresses = Set.of();
   private volatile boolean wasAsked;
 
-  /** Watches these voters; {@code isEarlier} asks one of them, and may wait. */
+  /** Creates the tracker. {@code isEarlier} queries one voter's release, and may block. */
   EarlierVoters(
       List<ReplicaOf> others, Predicate<ReplicaOf> isEarlier, OwnAddress.Resolver resolver) {
     this.others = others;
@@ -41,7 +41,10 @@ final class EarlierVoters {
     return addresses.contains(address);
   }
 
-  /** Asks the other voters, as long as calls without a password arrive or are accepted. */
+  /**
+   * Rechecks which voters run an old release. Does nothing if none is known and no unauthenticated
+   * call has arrived.
+   */
   void refresh() {
     if (!wasAsked && addresses.isEmpty()) {
       return;

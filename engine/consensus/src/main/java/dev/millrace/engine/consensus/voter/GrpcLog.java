@@ -26,7 +26,7 @@ final class GrpcLog extends Handler {
   @Override
   public void publish(LogRecord record) {
     String text = String.valueOf(new SimpleFormatter().formatMessage(record));
-    // PeerFaults logs that once, with the voter's address.
+    // Skip DNS failures, which PeerFaults logs once with the voter's address.
     if (!text.contains("Failed to resolve name")) {
       String cause = record.getThrown() == null ? "" : ": " + record.getThrown();
       LoggerFactory.getLogger(record.getLoggerName())

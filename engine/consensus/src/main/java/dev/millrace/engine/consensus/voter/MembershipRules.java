@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.List;
 
-/** Refuses changes of the voters that Raft would accept, and that would cost the quorum. */
+/** Refuses voter membership changes that Raft would accept but that would break the quorum. */
 final class MembershipRules {
-  /** Repeating the change cannot help; the message says why. */
+  /** A membership change was refused, and retrying will not help. The message gives the reason. */
   static final class RefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -19,7 +19,7 @@ final class MembershipRules {
 
   private MembershipRules() {}
 
-  /** One process under two names would have two votes. */
+  /** Refuses to add an existing voter under another host name, which would give it two votes. */
   static void requireNoAlias(ReplicaOf added, List<ReplicaOf> voters, Resolver resolver)
       throws RefusedException {
     for (ReplicaOf voter : voters) {
@@ -39,7 +39,7 @@ final class MembershipRules {
     }
   }
 
-  /** The voters that remain must be able to commit the removal, and anything after it. */
+  /** Refuses to remove a voter unless a majority of the remaining voters is reachable. */
   static void requireQuorumWithout(ReplicaOf removed, List<VoterReport> all)
       throws RefusedException {
     List<VoterReport> remaining =

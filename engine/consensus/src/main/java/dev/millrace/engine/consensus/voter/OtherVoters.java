@@ -8,17 +8,19 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** Fetches the voter list from the running voters, which may not include a starting voter yet. */
+/**
+ * Fetches the current voter list from the running voters. The list may not include this voter yet.
+ */
 final class OtherVoters {
   private OtherVoters() {}
 
-  /** Whether that voter accepts this one's password, and is of a release before VOTER STATUS. */
+  /** Whether the other voter accepts our password and runs a release that predates VOTER STATUS. */
   static boolean isOfEarlierRelease(ReplicaOf other, PartContext around) {
     if (around.config().replication.masterauth.bytes().length == 0) {
       return false;
     }
     try (VoterConnection open = VoterConnection.to(other, around)) {
-      // The extra argument makes a current voter reply at once, with another error.
+      // The extra argument makes a current release reply at once, with a different error.
       return open.askForLine("VOTER", "STATUS", "?").startsWith("-ERR unknown subcommand");
     } catch (IOException notThere) {
       return false;
@@ -31,8 +33,9 @@ final class OtherVoters {
   }
 
   /**
-   * Picks the best list. One that omits the queried voter comes from a foreign deployment. One that
-   * omits this voter might, so it is used only as a fallback.
+   * Asks each configured voter for its voter list and returns the most trustworthy list. A list
+   * that omits the queried voter comes from another deployment and is ignored. A list that omits
+   * this voter is suspect too, and is used only as a fallback.
    */
   static List<ReplicaOf> known(
       List<ReplicaOf> named, ReplicaOf self, Function<ReplicaOf, List<ReplicaOf>> ask) {

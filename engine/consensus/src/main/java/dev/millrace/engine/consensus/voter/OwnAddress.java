@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds where this voter listens, and which entry of {@code consensus-voters} it is. */
+/** Determines this voter's listen addresses and its own entry in {@code consensus-voters}. */
 final class OwnAddress {
   private static final Logger LOG = LoggerFactory.getLogger(OwnAddress.class);
 
@@ -59,8 +59,9 @@ final class OwnAddress {
   }
 
   /**
-   * Where the Raft port listens. gRPC's wildcard socket serves both IP versions, so it stands
-   * alone. If {@code ::} means IPv6 only, the host's present IPv6 addresses take its place.
+   * Returns the listen addresses for the Raft port. A wildcard is returned alone, because gRPC's
+   * wildcard socket serves both IPv4 and IPv6. An IPv6-only {@code ::} is replaced by the host's
+   * current IPv6 addresses.
    */
   List<InetAddress> listening() throws IOException {
     if (bound.stream().noneMatch(InetAddress::isAnyLocalAddress)) {
@@ -79,8 +80,8 @@ final class OwnAddress {
   }
 
   /**
-   * Finds this voter's entry, which has one of our ports and a local, preferably bound, address.
-   * Unresolvable names are skipped, because a stopped container has no DNS name.
+   * Finds this voter's entry in the list by its port and local address, preferring an address in
+   * {@code bind}. Unresolvable names are skipped, because a stopped container has no DNS name.
    */
   ReplicaOf among(List<ReplicaOf> voters, List<Integer> ports) throws IOException {
     ReplicaOf unbound = null;

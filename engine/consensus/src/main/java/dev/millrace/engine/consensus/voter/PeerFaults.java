@@ -33,7 +33,7 @@ final class PeerFaults {
     begin(voter, "its host name does not resolve");
   }
 
-  /** Records that a call to this voter reached a different one. */
+  /** Records that a call addressed to the given voter reached a different voter. */
   synchronized void misdirected(ReplicaOf voter, String how) {
     suspects.add(voter);
     begin(voter, how);
@@ -51,14 +51,17 @@ final class PeerFaults {
     }
   }
 
-  /** Counts a call rejected as unverified. If that persists, a foreign voter has the address. */
+  /**
+   * Counts a call that a voter rejected as unverified. Repeated rejections suggest that another
+   * deployment now has that address.
+   */
   synchronized void unverified(ReplicaOf voter) {
     if (unverifiedCalls.merge(voter, 1, Integer::sum) % UNVERIFIED_CALLS_MAX == 0) {
       suspects.add(voter);
     }
   }
 
-  /** The voters whose connections should be replaced, which resolves their names again. */
+  /** Returns and clears the list of voters to reconnect to. Reconnecting repeats the DNS lookup. */
   synchronized List<ReplicaOf> takeSuspects() {
     List<ReplicaOf> taken = List.copyOf(suspects);
     suspects.clear();

@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Translates between voter addresses and Ratis's peers. The IDs are stored in the Raft log. */
 final class RaftPeers {
-  /** The Raft group of every deployment; {@link Deployment} tells them apart. */
+  /**
+   * The Raft group ID, which all deployments share. {@link Deployment} distinguishes between them.
+   */
   static final RaftGroupId GROUP =
       RaftGroupId.valueOf(
           UUID.nameUUIDFromBytes("millrace voters".getBytes(StandardCharsets.US_ASCII)));
@@ -31,7 +33,9 @@ final class RaftPeers {
 
   private RaftPeers() {}
 
-  /** The address without colons, which JMX names cannot contain. */
+  /**
+   * Derives a Raft peer ID from an address, replacing colons because JMX names cannot contain them.
+   */
   static RaftPeerId idOf(ReplicaOf voter) {
     return RaftPeerId.valueOf(voter.text().replace(':', '~'));
   }
@@ -52,7 +56,10 @@ final class RaftPeers {
     return null;
   }
 
-  /** The voter that has sent a reply; null for those replies that only repeat the addressee. */
+  /**
+   * Returns the voter that sent a reply; null for reply types that only echo the request's
+   * addressee.
+   */
   static @Nullable ReplicaOf authorOf(Object reply) {
     return switch (reply) {
       case RequestVoteReplyProto vote -> voterOf(vote.getServerReply().getReplyId());
@@ -67,7 +74,9 @@ final class RaftPeers {
     return ReplicaOf.parse(id.toStringUtf8().replace('~', ':'));
   }
 
-  /** {@code port + 10000}, or {@code port - 10000} if that is not a valid port. */
+  /**
+   * Returns the Raft port: {@code port + 10000}, or {@code port - 10000} if the sum is too large.
+   */
   static int raftPort(ReplicaOf voter) {
     int above = voter.port() + PORT_DISTANCE;
     return above <= PORT_MAX ? above : voter.port() - PORT_DISTANCE;

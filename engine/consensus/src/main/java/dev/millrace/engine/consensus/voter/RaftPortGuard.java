@@ -24,8 +24,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks every call on the Raft port, in both directions: it must carry a digest of the password,
- * and a voter grants and requests only the votes that {@link CatchUp} allows.
+ * Checks every incoming and outgoing Raft call. Each call must carry a digest of the password. Vote
+ * requests are blocked unless {@link CatchUp} allows them.
  *
  * <p>Threads: gRPC's.
  */
@@ -46,7 +46,9 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
   private final Predicate<String> mayVoteFor;
   private final EarlierVoters earlier;
 
-  /** Sends the first of the passwords that is not empty, and accepts any of them. */
+  /**
+   * Outgoing calls use the first non-empty password; incoming calls may use any of the passwords.
+   */
   RaftPortGuard(
       List<byte[]> passwords, String self, Predicate<String> mayVoteFor, EarlierVoters earlier) {
     this.earlier = earlier;
@@ -90,7 +92,7 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
-  /** Whether an incoming call is served. */
+  /** Returns OK if an incoming call may be served, or else the status with which to reject it. */
   Status check(MethodDescriptor<?, ?> method, Metadata headers, @Nullable SocketAddress from) {
     if (requiresPassword() && !isAuthenticated(headers, from)) {
       return WRONG_PASSWORD;

@@ -35,7 +35,7 @@ final class RaftProbe implements AutoCloseable {
             .build();
   }
 
-  /** Asks all at once, so that the unreachable ones cost one timeout together. */
+  /** Queries the voters in parallel, so that the total wait is at most one timeout. */
   List<VoterReport> ask(List<ReplicaOf> voters) {
     List<CompletableFuture<VoterReport>> replies =
         voters.stream()
@@ -52,7 +52,8 @@ final class RaftProbe implements AutoCloseable {
       return report(voter, client.getGroupManagementApi(id).info(RaftPeers.GROUP));
     } catch (IOException | RuntimeException e) {
       LOG.debug("Voter {} does not report its state: {}", voter.text(), e.toString());
-      // A new channel next time: gRPC's own backoff grows to two minutes.
+      // Force a new channel for the next call, because gRPC's reconnect backoff grows to two
+      // minutes.
       boolean _ = client.getClientRpc().handleException(id, e, true);
       return VoterReport.of(voter, VoterState.UNREACHABLE);
     }

@@ -28,14 +28,17 @@ import org.apache.ratis.util.TimeDuration;
 /** Ratis's configuration: timeouts, storage, and the Raft port with its password and TLS. */
 final class RaftSettings {
   /**
-   * Short, because a failover waits for this election if the Raft leader and a group's leader fail
-   * together.
+   * The minimum Raft election timeout. It is short because, if the Raft leader and a data leader
+   * fail together, the data failover must wait for the Raft election.
    */
   static final int ELECTION_MILLIS_MIN = 500;
 
   static final int ELECTION_MILLIS_MAX = 900;
 
-  /** How long a leader that lost its quorum abstains. Ratis's 10 s would delay a failover. */
+  /**
+   * How long a Raft leader that lost its quorum waits before running again. Ratis's default of 10 s
+   * would delay a failover.
+   */
   private static final int STEP_DOWN_MILLIS = 2000;
 
   private static final int SNAPSHOT_EACH = 1000;
@@ -65,7 +68,7 @@ final class RaftSettings {
           for (InetAddress further : addresses.subList(1, addresses.size())) {
             grpc.addListenAddress(new InetSocketAddress(further, port));
           }
-          // The last one runs first.
+          // The interceptor added last runs first.
           return grpc.intercept(deployment).intercept(guard);
         });
     interceptOutgoingCalls(List.of(deployment, guard));
@@ -75,8 +78,8 @@ final class RaftSettings {
   }
 
   /**
-   * Ratis has no hook for its channels, so this uses gRPC's process-wide one, which can be set only
-   * once and before the first channel is built.
+   * Installs client interceptors through gRPC's process-wide hook, because Ratis offers none. The
+   * hook can be set only once, before the first channel is built.
    */
   private static void interceptOutgoingCalls(List<ClientInterceptor> guards) {
     if (OUTGOING.getAndSet(guards) == null) {
@@ -101,9 +104,9 @@ final class RaftSettings {
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(ELECTION_MILLIS_MAX));
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, millis(STEP_DOWN_MILLIS));
-    // Ratis's own backoff grows to 5 s, and a voter that has returned would lag for as long.
+    // Shorten Ratis's retry backoff of up to 5 s, so that a returning voter catches up sooner.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 500ms,2000000000");
-    // By default Ratis closes itself after a pause of 60 s. Raft is safe after any pause.
+    // Stop Ratis from shutting down after a 60 s process pause. Raft is safe after any pause.
     RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(3650, TimeUnit.DAYS));
   }
 

@@ -43,7 +43,10 @@ final class RaftVoters implements AutoCloseable {
   private static final String NO_QUORUM = "no quorum of voters is reachable";
   private static final int PROPOSAL_MILLIS = 1500;
 
-  /** Allows for a new voter to create its storage in a cold JVM. */
+  /**
+   * The timeout for membership changes. It leaves a new voter time to create its storage in a cold
+   * JVM.
+   */
   private static final int CHANGE_MILLIS = 5000;
 
   private static final int RETRIES = 15;
@@ -61,7 +64,7 @@ final class RaftVoters implements AutoCloseable {
   /**
    * Starts the Raft server.
    *
-   * @param voters all voters; without this one if it is yet to be added
+   * @param voters all current voters; excludes this voter if it has not been added yet
    */
   RaftVoters(RaftSettings settings, ReplicaOf self, List<ReplicaOf> voters, RegisterMachine machine)
       throws IOException {
@@ -88,7 +91,7 @@ final class RaftVoters implements AutoCloseable {
     }
   }
 
-  /** This voter's state as Ratis has it. */
+  /** Reads this voter's current state from Ratis. */
   VoterReport report() {
     RaftServer.Division division;
     try {
@@ -163,13 +166,16 @@ final class RaftVoters implements AutoCloseable {
     }
   }
 
-  /** Commits a deployment ID, which has no effect on a voter that has one. */
+  /** Commits a deployment ID to the Raft log. Voters that already have an ID ignore the entry. */
   void proposeDeploymentId(String id) throws IOException {
     RaftClient by = client(awaitLeader());
     decided(() -> by.io().send(Message.valueOf(DeploymentIdFile.lineOf(id))));
   }
 
-  /** Asks the Raft leader to hand over to that voter, or with null to step down. */
+  /**
+   * Asks the Raft leader to hand over to the given voter, or just to step down if the voter is
+   * null.
+   */
   void transferLeadership(@Nullable ReplicaOf voter) throws IOException {
     try (RaftClient by = newClient(present(), CHANGE_MILLIS, report().leader())) {
       decided(
@@ -188,7 +194,7 @@ final class RaftVoters implements AutoCloseable {
         decided(() -> by.io().send(RegisterMachine.message(proposal))).getMessage());
   }
 
-  /** Waits out an election: a request to a leader whose machine is gone would cost a timeout. */
+  /** Waits until a Raft leader is known, because a request to a dead leader would only time out. */
   private ReplicaOf awaitLeader() throws IOException {
     for (int waited = 0; waited < PROPOSAL_MILLIS; waited += LEADER_POLL_MILLIS) {
       VoterReport own = report();
@@ -238,7 +244,8 @@ final class RaftVoters implements AutoCloseable {
         throw new IOException(voter.text() + " failed to join: " + told.getException());
       }
     } else if (couldVoteWithout(present, voter, at.info(GROUP).getGroup())) {
-      // Raft would mistake that log's entries for ours wherever term and index match.
+      // Refuse a voter with an unrelated Raft log: entries with the same term and index would be
+      // mistaken for ours.
       throw new IOException(
           voter.text()
               + " has Raft state of its own: start it on an empty directory while the current"

@@ -31,7 +31,7 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Ratis state machine for the register: applies the Raft log and takes snapshots.
+ * The Ratis state machine around the {@link Register}: applies the Raft log and takes snapshots.
  *
  * <p>Threads: Ratis's own, one at a time; any thread may read {@link #register} and {@link
  * #deploymentId}.
@@ -50,11 +50,11 @@ final class RegisterMachine extends BaseStateMachine {
     /** Called when a group's leader or membership has changed. */
     void changed(String name, Group before, Group now);
 
-    /** The Raft log cannot be written. Ratis does not recover from that. */
+    /** Called when the Raft log cannot be written. Ratis does not recover from this failure. */
     void failed(String reason);
   }
 
-  /** An empty register. */
+  /** Creates a state machine with no groups. */
   RegisterMachine(Listener listener) {
     this.listener = listener;
   }
@@ -67,7 +67,10 @@ final class RegisterMachine extends BaseStateMachine {
     return deploymentId;
   }
 
-  /** Takes the ID from an entry or a snapshot's line that has one. The first ID stays. */
+  /**
+   * Stores the deployment ID if this log entry or snapshot line has one. An existing ID is never
+   * replaced.
+   */
   private void takeDeploymentId(String line) throws IOException {
     String id = DeploymentIdFile.idIn(line);
     if (id != null && deploymentId.equals(Deployment.NO_ID)) {

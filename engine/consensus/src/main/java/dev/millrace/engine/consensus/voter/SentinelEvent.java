@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** A message by which a Sentinel tells clients to look at a master and its replicas again. */
+/** A Sentinel Pub/Sub event that tells clients to rediscover a master and its replicas. */
 record SentinelEvent(String channel, String text) {
-  /** The messages for one change of a group. */
+  /** Returns the events to publish for a change of a group's leader or replicas. */
   static List<SentinelEvent> between(String name, Group before, Group now, boolean listsFollowers) {
     ReplicaOf from = ReplicaOf.parse(before.leader().address());
     ReplicaOf to = ReplicaOf.parse(now.leader().address());
@@ -19,7 +19,8 @@ record SentinelEvent(String channel, String text) {
     String master = " @ " + name + " " + words(to);
     if (!from.equals(to)) {
       events.add(new SentinelEvent("+switch-master", name + " " + words(from) + " " + words(to)));
-      // As after a Sentinel's failover. node-redis listens for this, and not for the switch.
+      // Announce the old leader as a replica, as Sentinel does. node-redis listens for +slave, not
+      // +switch-master.
       events.add(ofFollower("+slave", from, master));
     }
     if (listsFollowers) {

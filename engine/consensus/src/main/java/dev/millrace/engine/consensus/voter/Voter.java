@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One voter: the register that it replicates with the other voters, its health, and its commands.
+ * Wires up one voter: its Raft state machine, health checks and commands.
  *
- * <p>Owned by: the starting thread, then the executor thread; Ratis's threads call the listener.
+ * <p>Owned by: the startup thread, then the executor thread; Ratis's threads call the listener.
  */
 final class Voter implements RegisterMachine.Listener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Voter.class);
@@ -92,7 +92,10 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     out.field("voter_deployment", machine.deploymentId());
   }
 
-  /** Exits, so that a supervisor restarts the voter. Its state is on disk, as after a crash. */
+  /**
+   * Exits, so that a supervisor restarts the voter. The voter then recovers from disk as after a
+   * crash.
+   */
   @Override
   public void failed(String reason) {
     if (!isClosing) {

@@ -194,8 +194,9 @@ final class VoterCommands implements CommandGroup {
   }
 
   /**
-   * Without a quorum a restarted node must still find its leader, so a candidate answers. It then
-   * closes the connection, which makes the node try a voter that may know better.
+   * Handles VOTER ASK. A voter without a quorum still replies, so that a restarted node can find
+   * its leader. The voter then closes the connection, so that the node next tries a voter that may
+   * have newer state.
    */
   private void ask(Call call) {
     String problem = health.get().problem();
@@ -369,7 +370,10 @@ final class VoterCommands implements CommandGroup {
     }
   }
 
-  /** Some clients read from any replica that is listed, so none is unless they serve reads. */
+  /**
+   * Lists replicas only if follower reads are enabled, because some clients read from any listed
+   * replica.
+   */
   private void replicas(Call call) {
     Group group = group(call);
     ReplicaOf leader = ReplicaOf.parse(group.leader().address());

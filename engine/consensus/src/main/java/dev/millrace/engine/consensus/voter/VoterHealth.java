@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether this voter can vote and whether what it knows is current, and gets it to catch up
- * when it has lost entries.
+ * Tracks whether this voter can vote and is up to date, and starts recovery if it has lost Raft log
+ * entries.
  *
- * <p>Threads: one samples the local state and three poll the other voters, which can take a
- * timeout. The executor reads only what they publish in volatile fields.
+ * <p>Threads: one samples the local state. Three poll the other voters, and may block until a
+ * timeout. The executor reads only the results, from volatile fields.
  */
 final class VoterHealth implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VoterHealth.class);
@@ -28,7 +28,10 @@ final class VoterHealth implements AutoCloseable {
   private static final int POLL_MILLIS = 200;
   private static final int POLLS_SKIPPED_WHILE_HEALTHY = 4;
 
-  /** Longer than an election, so that clients do not notice one. */
+  /**
+   * How long a voter counts as up to date without a Raft leader. This outlasts an election, so that
+   * clients do not notice elections.
+   */
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -129,7 +132,7 @@ final class VoterHealth implements AutoCloseable {
     return own.voters();
   }
 
-  /** Publishes the local state now instead of at the next sample. Not for the executor. */
+  /** Samples the local Raft state immediately. Must not be called on the executor thread. */
   synchronized void refresh() {
     own = raft.report();
   }
@@ -181,16 +184,19 @@ final class VoterHealth implements AutoCloseable {
     }
   }
 
-  /** Besides lost entries, any long stall counts: a new leader starts replication from scratch. */
+  /**
+   * Whether this voter has lost log entries or has been stalled for a long time. A new Raft leader
+   * fixes both, because it restarts replication from scratch.
+   */
   private boolean needsNewLeader(VoterReport now, VoterReport leader) {
     return CatchUp.hasLostEntries(now, leader)
         || System.nanoTime() - progressNanos > BETWEEN_TRANSFERS_NANOS;
   }
 
   /**
-   * A Ratis leader never resends entries that a follower has acknowledged. A new leader starts
-   * without that memory, so leadership moves to another voter, or is elected again if none has the
-   * log.
+   * Forces a change of Raft leader so that this voter gets its lost entries again. A Ratis leader
+   * never resends entries that a follower has acknowledged, but a new leader does. Leadership goes
+   * to an up-to-date follower; if there is none, a new election is held.
    */
   private void recover(VoterReport now, VoterReport leader, List<VoterReport> others)
       throws IOException {
@@ -217,7 +223,7 @@ final class VoterHealth implements AutoCloseable {
     }
   }
 
-  /** Asks all voters for their state. Waits: not for the executor. */
+  /** Asks all voters for their state. Blocks, so the executor must not call it. */
   List<VoterReport> reports() {
     VoterReport self = raft.report();
     List<VoterReport> all = new ArrayList<>(probe.ask(self.others()));
@@ -225,7 +231,10 @@ final class VoterHealth implements AutoCloseable {
     return all;
   }
 
-  /** One line per voter, with its state and lag in Raft entries. Waits: not for the executor. */
+  /**
+   * Returns each voter's state and lag in Raft entries, one per line. Blocks, so the executor must
+   * not call it.
+   */
   List<String> status() {
     VoterReport self = own;
     List<VoterReport> all = reports();

@@ -11,8 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The plugin that makes a dataless server a voter. Every server instantiates it to call {@code
- * joins}, so its dependencies, including Ratis, are loaded only in voter mode.
+ * The plugin that runs a server as a voter, without a dataset. Every server instantiates this class
+ * to call {@code joins}. It therefore avoids loading Ratis and its other dependencies except in
+ * voter mode.
  */
 public final class VoterPart implements ServerPart {
   private @Nullable Voter voter;

@@ -7,14 +7,14 @@ import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft state of one voter at one moment. An index is -1 if there is no such entry.
+ * A snapshot of one voter's Raft state. An index is -1 if there is no such entry.
  *
- * @param leader the Raft leader that it follows or is
- * @param lastTerm of the last entry in its Raft log or snapshot
- * @param lastIndex of the last entry in its Raft log or snapshot
- * @param appliedIndex of the last entry that it has applied
- * @param voters all voters, as far as it knows
- * @param commitIndexes the highest commit index that it has heard of from each voter
+ * @param leader the Raft leader, which may be the voter itself
+ * @param lastTerm the term of the last entry in the Raft log or snapshot
+ * @param lastIndex the index of the last entry in the Raft log or snapshot
+ * @param appliedIndex the index of the last applied entry
+ * @param voters all voters known to this voter
+ * @param commitIndexes the highest known commit index of each voter
  */
 record VoterReport(
     ReplicaOf voter,
@@ -27,7 +27,7 @@ record VoterReport(
     List<ReplicaOf> voters,
     Map<ReplicaOf, Long> commitIndexes) {
 
-  /** A voter of which only the state is known. */
+  /** Creates a report that has only a state, with no Raft log details. */
   static VoterReport of(ReplicaOf voter, VoterState state) {
     return new VoterReport(voter, state, null, 0, 0, -1, -1, List.of(), Map.of());
   }

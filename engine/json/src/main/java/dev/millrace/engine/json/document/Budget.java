@@ -3,7 +3,8 @@ package dev.millrace.engine.json.document;
 import dev.millrace.engine.command.CommandError;
 
 /**
- * Bounds the work of one command (L6). A step is about the work of scanning one byte.
+ * Limits the work that one JSON command may do (law L6). Work is counted in steps; one step is
+ * about the cost of scanning one byte.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
@@ -17,22 +18,24 @@ public final class Budget {
 
   private long left = UNLIMITED;
 
-  /** Begins a client's command. */
+  /** Resets the work limit at the start of a client command. */
   public void begin() {
     left = STEPS;
   }
 
-  /** Removes the bound: a command of a master or an AOF must be applied whatever it costs. */
+  /**
+   * Removes the work limit, because a command from a master or an AOF must be applied at any cost.
+   */
   public void lift() {
     left = UNLIMITED;
   }
 
-  /** Whether the limit is in effect. */
+  /** Whether the current command has a work limit. */
   public boolean isLimited() {
     return left < UNLIMITED / 2;
   }
 
-  /** Extends the budget in proportion to a document's size. */
+  /** Raises the work limit in proportion to a document's size. */
   public void allowFor(long documentBytes) {
     left += documentBytes * STEPS_PER_DOCUMENT_BYTE;
   }

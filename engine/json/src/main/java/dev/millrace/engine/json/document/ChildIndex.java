@@ -4,9 +4,9 @@ import dev.millrace.engine.json.text.Rows;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * A hash table of the children of containers that one command searches again and again. A container
- * is indexed once its searches have cost more than that does, so any number of them take linear
- * time.
+ * A temporary hash index of the children of arrays and objects that one command searches
+ * repeatedly. A container is indexed once scanning it has cost more than indexing would. This keeps
+ * the total search time linear.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
@@ -14,7 +14,9 @@ final class ChildIndex implements AutoCloseable {
 
   private static final int CONTAINER = 0;
 
-  /** An element's index, the hash of a member's name, {@link #SIZE} or {@link #STEPS}. */
+  /**
+   * The key column. It holds an array index, a member name's hash, {@link #SIZE} or {@link #STEPS}.
+   */
   private static final int KEY = 1;
 
   private static final int VALUE = 2;
@@ -42,12 +44,12 @@ final class ChildIndex implements AutoCloseable {
     return get(container, SIZE);
   }
 
-  /** As {@link Document#element}, in an indexed array. */
+  /** Looks up an element of an indexed array; see {@link Document#element}. */
   int element(int array, int index) {
     return get(array, index);
   }
 
-  /** As {@link Document#member}, in an indexed object. */
+  /** Looks up a member of an indexed object; see {@link Document#member}. */
   int member(int object, long name, int nameBytes) {
     int key = hash(name, nameBytes);
     for (int slot = find(object, key, home(object, key)); ; slot = find(object, key, next(slot))) {
@@ -60,7 +62,7 @@ final class ChildIndex implements AutoCloseable {
     }
   }
 
-  /** Notes what a search without the index has cost. */
+  /** Records the cost of scanning a container, and indexes the container once that pays off. */
   void searched(int container, long steps) {
     stepsInAll += steps;
     if (steps <= SHORT_SEARCH_STEPS || stepsInAll < STEPS_MIN || entries >= ENTRIES_MAX) {
@@ -73,7 +75,8 @@ final class ChildIndex implements AutoCloseable {
       return;
     }
     slots.set(find(container, STEPS, home(container, STEPS)), VALUE, total);
-    // Measuring the container is a search too, so it is done only when the total has doubled.
+    // Estimating the indexing cost takes a scan too, so do it only each time the total cost
+    // doubles.
     if (total > STEPS_MIN
         && Integer.highestOneBit(total) > before
         && total > document.stepsToList(container)) {
@@ -105,7 +108,9 @@ final class ChildIndex implements AutoCloseable {
         : slots.get(find(container, key, home(container, key)), VALUE);
   }
 
-  /** The first slot from this one on that has the key or is free. */
+  /**
+   * Probes linearly from the given slot, and returns the first slot that has the key or is free.
+   */
   private int find(int container, int key, int slot) {
     while (slots.get(slot, VALUE) != Document.NONE
         && (slots.get(slot, CONTAINER) != container || slots.get(slot, KEY) != key)) {

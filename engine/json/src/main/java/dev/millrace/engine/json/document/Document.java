@@ -8,9 +8,9 @@ import dev.millrace.engine.memory.Memory;
 import java.util.Arrays;
 
 /**
- * Reads canonical JSON text, either contiguous or in pieces. A value is identified by the position
- * of its first byte; the root is at 0. A <i>child</i> is an array element, or an object member
- * including its name.
+ * Reads canonical JSON text, stored either contiguously or in chunks ({@link Piece}). A value is
+ * identified by the position of its first byte; the root is at 0. A <i>child</i> is an array
+ * element, or an object member including its name.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
@@ -24,11 +24,11 @@ public final class Document {
   private final Budget budget;
   private int length;
 
-  /** The directory of the pieces; 0 if the text is contiguous. */
+  /** The address of a large document's {@link Pieces} directory; 0 if the text is contiguous. */
   private long directory;
 
-  // The current piece: its row, its range in the text, and the base address to which a position is
-  // added.
+  // The piece of text being read: its directory row and its range in the document. The memory
+  // address of a position is origin + position.
   private long row;
   private int start;
   private int end;
@@ -37,7 +37,8 @@ public final class Document {
   private int commasPassed;
   private final ChildIndex children = new ChildIndex(this);
 
-  // The start position of each piece. Built once long seeks have cost more than building it.
+  // An index of each piece's start position. It is built once linear seeks have cost more than the
+  // index would.
   private int[] starts = {};
   private boolean hasStarts;
   private long rowsPassed;
@@ -91,7 +92,9 @@ public final class Document {
     return length;
   }
 
-  /** The address of a position. The token at that address is contiguous. */
+  /**
+   * Returns the memory address of a text position. The whole token there is contiguous in memory.
+   */
   public long address(int position) {
     if (position < start || position >= end) {
       seek(position);
@@ -166,7 +169,7 @@ public final class Document {
     return kind(value).isContainer() && !isCloser(value + 1) ? value + 1 : NONE;
   }
 
-  /** The child after the one with this value, or {@link #NONE}. */
+  /** Returns the position of the next sibling after the given value, or {@link #NONE}. */
   public int nextChild(int value) {
     int after = end(value);
     return at(after) == ',' ? after + 1 : NONE;
@@ -192,7 +195,10 @@ public final class Document {
     return size;
   }
 
-  /** About the cost of finding every child: pieces that lie inside one child are not scanned. */
+  /**
+   * Estimates the cost of listing a container's children. Pieces entirely inside one child cost
+   * nothing.
+   */
   long stepsToList(int container) {
     int closer = search(container + 1, Integer.MAX_VALUE, 0, 0);
     return Math.min(closer - (long) container, (commasPassed + 1L) * PieceWriter.BYTES_MAX);
@@ -269,7 +275,7 @@ public final class Document {
           found = depth == 0 && ++passed == commas;
           at++;
         } else {
-          // Brackets and braces differ only in this bit.
+          // Setting bit 0x20 maps square brackets to braces, so one comparison covers both.
           int bracket = octet | 0x20;
           depth += bracket == '{' ? 1 : bracket == '}' ? -1 : 0;
           found = depth < 0;

@@ -4,9 +4,9 @@ import dev.millrace.engine.json.text.Rows;
 import dev.millrace.engine.json.text.Text;
 
 /**
- * The changes of one command to one document, in positions of the unchanged text. They are applied
- * together, so a command that is refused halfway changes nothing. An edit inside a range that
- * another one replaces is dropped.
+ * Collects one command's edits to one document. Positions refer to the original text. The edits are
+ * applied together, so a command that fails halfway changes nothing. An edit is dropped if it lies
+ * inside a range that another edit replaces.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
@@ -26,7 +26,7 @@ public final class Edits implements AutoCloseable {
   private final Rows resolved = new Rows(5);
   private final Order order = new Order();
 
-  /** New text is taken from {@code text}. */
+  /** Creates an empty list of edits, whose replacement text will be read from the given buffer. */
   public Edits(Text text) {
     this.text = text;
   }

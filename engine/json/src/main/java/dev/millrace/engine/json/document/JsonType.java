@@ -37,7 +37,7 @@ public final class JsonType implements ModuleType {
 
   private static final int INLINE_MAX = PieceWriter.BYTES_MAX;
 
-  /** A large document moves back into its entry at this size. */
+  /** A document that shrinks to this size is stored inline in its keyspace entry again. */
   private static final int INLINE_AGAIN = INLINE_MAX / 2;
 
   private final int entryType;
@@ -49,8 +49,8 @@ public final class JsonType implements ModuleType {
   private final Text text = new Text();
   private final JsonParser parser = new JsonParser(numbers, text);
 
-  // Any change of the keyspace may make a snapshot save a document first, while the text above is
-  // in use. So saving has its own reader and buffer.
+  // Saving has its own reader and buffer, because a write can trigger a snapshot's save of a
+  // document while the main buffer is in use.
   private final Document saved = new Document(new Budget());
   private final Text savedText = new Text();
 
@@ -66,7 +66,7 @@ public final class JsonType implements ModuleType {
     return Entry.type(entry) == entryType;
   }
 
-  /** Makes a key hold this canonical text, whatever it held before; returns the entry. */
+  /** Stores canonical JSON text under a key, replacing any previous value. Returns the entry. */
   public long put(
       Database database,
       long keyAddress,
@@ -88,9 +88,9 @@ public final class JsonType implements ModuleType {
   }
 
   /**
-   * The length that a document would have after edits.
+   * Returns the length that a document would have after the edits.
    *
-   * @throws CommandError if that is beyond the limit
+   * @throws CommandError if it would exceed the maximum document size
    */
   public int lengthAfter(long entry, Edits edits) {
     document.open(entry);
@@ -118,7 +118,7 @@ public final class JsonType implements ModuleType {
     }
   }
 
-  /** Gives a document the content of {@link #text}. It keeps its expiry and its access time. */
+  /** Replaces a document's content with {@link #text}. The key keeps its TTL and access time. */
   private long replace(Database database, long entry, long hash) {
     boolean isLarge = text.length() > INLINE_MAX;
     long directory = isLarge ? writer.create(text.address(), text.length()) : 0;
@@ -290,7 +290,7 @@ public final class JsonType implements ModuleType {
       parser.parse(from.address(), from.bytes());
     }
     if (version == TEXT_WITH_INDEX_VERSION && ModuleRdb.readUnsigned(from) != 0) {
-      // The key and the name of a search index, which no release of RedisJSON used.
+      // Skip the key and name of a search index. No RedisJSON release used these fields.
       ModuleRdb.readString(from);
       ModuleRdb.readString(from);
     }

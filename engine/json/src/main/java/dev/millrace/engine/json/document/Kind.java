@@ -25,7 +25,7 @@ public enum Kind {
     };
   }
 
-  /** Its name in replies. */
+  /** The type name used in replies. */
   public String word() {
     return word;
   }

@@ -4,7 +4,7 @@ import dev.millrace.engine.json.text.Text;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Sorts indexes by a position in a document, off the heap.
+ * An off-heap list of (document position, index) pairs that can be sorted by position.
  *
  * <p>Owned by: one thread.
  */
@@ -74,7 +74,10 @@ public final class Order implements AutoCloseable {
     return (int) (key(rank) >>> Integer.SIZE);
   }
 
-  /** The first rank of the sorted list whose position is at least this one. */
+  /**
+   * Binary search: returns the rank of the first entry whose position is at least the given
+   * position.
+   */
   public int rankOf(int position) {
     int low = 0;
     for (int high = count(); low < high; ) {

@@ -3,8 +3,9 @@ package dev.millrace.engine.json.document;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * The row that describes one piece of a large document. A piece is a block with whole tokens, in
- * which a name always has its colon. The row lets a search skip the piece without reading it.
+ * Accesses the directory row that describes one piece (chunk) of a large document. A piece holds
+ * only whole tokens, and never separates a member name from its colon. The row lets a search skip
+ * the piece without reading it.
  *
  * <pre>
  *  0         8        12       14    16       20             24         28
@@ -13,10 +14,11 @@ import dev.millrace.engine.memory.Memory;
  *  +---------+--------+--------+-----+--------+--------------+----------+--------+
  * </pre>
  *
- * <i>Change</i> and <i>low</i> are the nesting depth at the piece's end and its lowest depth, both
- * relative to its start. <i>Commas</i> counts the commas at the lowest depth. The names at that
- * depth are in a Bloom filter, which follows the text in the block. <i>Saved at</i> is the piece's
- * position at the snapshot point, if a running snapshot still needs it.
+ * <p><i>Change</i> is the nesting depth at the end of the piece, and <i>low</i> is the lowest depth
+ * within it. Both are relative to the depth at its start. <i>Commas</i> counts the commas at the
+ * lowest depth. The member names at that depth are in a Bloom filter, stored after the text.
+ * <i>Saved at</i> is the piece's position when the running snapshot began, if that snapshot still
+ * needs the piece.
  */
 final class Piece {
   static final int ROW_BYTES = 32;
@@ -29,7 +31,7 @@ final class Piece {
   private static final int FILTER_WORDS = 20;
   private static final int SAVED_AT = 24;
 
-  /** About one false hit in 500 pieces. */
+  /** Sizes the Bloom filter of member names for about one false positive per 500 pieces. */
   private static final int NAMES_PER_WORD = 3;
 
   private static final int BITS_PER_NAME = 5;
@@ -68,7 +70,7 @@ final class Piece {
     return length(row) + (long) Memory.getInt(row + FILTER_WORDS) * Long.BYTES;
   }
 
-  /** Describes a piece that has no block yet. */
+  /** Fills in a new piece's directory row, before its memory is allocated. */
   static void describe(long row, int length, int change, int low, int commas, int names) {
     Memory.putInt(row + LENGTH, length);
     Memory.putShort(row + CHANGE, (short) change);
@@ -78,7 +80,10 @@ final class Piece {
     savedAt(row, NOT_NEEDED);
   }
 
-  /** Fills a block of {@link #blockBytes} with the text and an empty filter. */
+  /**
+   * Fills a memory block of size {@link #blockBytes} with the piece's text and an empty Bloom
+   * filter.
+   */
   static void fill(long row, long block, long text) {
     Memory.putLong(row, block);
     Memory.copy(text, block, length(row));

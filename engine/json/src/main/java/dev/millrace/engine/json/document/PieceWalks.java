@@ -8,15 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the large documents that a snapshot is saving. Each piece that existed at the snapshot
- * point is emitted once: when the walk reaches it, or just before an edit replaces it.
+ * Tracks the large documents that a snapshot is saving incrementally. Each {@link Piece} that
+ * existed when the snapshot began is written exactly once: in its turn, or just before an edit
+ * replaces it.
  *
  * <p>Owned by: executor thread.
  */
 final class PieceWalks {
   private final List<PieceWalk> walks = new ArrayList<>();
 
-  /** Adds the document's text to the frame as a string, and returns the walk that fills it in. */
+  /**
+   * Reserves an RDB string for the document's text, and returns a {@link Walk} that writes it piece
+   * by piece.
+   */
   Walk start(long directory, SliceSink to) {
     Check.that(!isWalked(directory), "a document is saved by one snapshot at a time");
     int position = 0;
@@ -41,7 +45,10 @@ final class PieceWalks {
     }
   }
 
-  /** The rows {@code [from, to)} are about to be replaced by {@code added} rows. */
+  /**
+   * Adjusts the snapshot's cursor before directory rows {@code [from, to)} are replaced by {@code
+   * added} rows.
+   */
   void aboutToSplice(long directory, int from, int to, int added) {
     PieceWalk walk = find(directory);
     if (walk != null) {

@@ -23,14 +23,20 @@ final class PieceWriter implements AutoCloseable {
   private final PieceWalks walks;
   private final Text run = new Text();
 
-  /** The rows that will replace a range of the directory: new pieces, and old ones among them. */
+  /**
+   * The rows that will replace a range of the directory: new pieces and any unchanged pieces
+   * between them.
+   */
   private final Text rows = new Text();
 
-  // Rows of the pieces that were created, and of those that they replace.
+  // The directory rows of newly created pieces, and of the old pieces being replaced.
   private final Text created = new Text();
   private final Text replaced = new Text();
 
-  /** The shortest member with a comma has five bytes. */
+  /**
+   * Hashes of one piece's member names. The array is large enough, because a member and its comma
+   * take at least five bytes.
+   */
   private final long[] nameHashes = new long[BYTES_MAX / 4];
 
   PieceWriter(SlabAllocator memory, PieceWalks walks) {
@@ -90,7 +96,7 @@ final class PieceWriter implements AutoCloseable {
     return Piece.length(Pieces.row(directory, index));
   }
 
-  /** Adds pieces of about equal size, so that each has room for later edits. */
+  /** Splits text into pieces of about equal size, so that each has room for later edits. */
   private void split(long text, int length) {
     int parts = Math.ceilDiv(length, BYTES_MAX);
     for (long at = text; at < text + length; ) {
@@ -99,7 +105,10 @@ final class PieceWriter implements AutoCloseable {
     }
   }
 
-  /** Adds a piece of at most {@code size} bytes, or of one token; returns where it ends. */
+  /**
+   * Adds a piece of at most {@code size} bytes, or a single longer token. Returns where the piece
+   * ends.
+   */
   private long addPiece(long from, long limit, int size) {
     int depth = 0;
     int low = 0;
@@ -127,7 +136,7 @@ final class PieceWriter implements AutoCloseable {
     }
     long row = rows.extend(Piece.ROW_BYTES);
     long note = created.extend(Piece.ROW_BYTES);
-    // If the allocation fails, there is no block to free.
+    // Store a null address first, so that cleanup frees nothing if the allocation fails.
     Memory.putLong(note, 0);
     Piece.describe(row, (int) (at - from), depth, low, commas, names);
     Piece.fill(row, memory.allocate(Piece.blockBytes(row)), from);
@@ -138,7 +147,7 @@ final class PieceWriter implements AutoCloseable {
     return at;
   }
 
-  /** A name and its colon count as one token. */
+  /** Returns the end of a token. A member name and its colon count as one token. */
   private static long tokenEnd(long at, long limit) {
     switch (Memory.getByte(at)) {
       case '"' -> {
@@ -160,12 +169,12 @@ final class PieceWriter implements AutoCloseable {
     }
   }
 
-  /** Puts {@link #rows} in the place of the rows {@code [from, to)}. */
+  /** Replaces the directory rows {@code [from, to)} with {@link #rows}. */
   private long splice(long old, int from, int to) {
     int added = rows.length() / Piece.ROW_BYTES;
     int tail = Pieces.count(old) - to;
     long needed = Pieces.bytesFor(from + added + tail);
-    // The last step that can fail.
+    // This reallocation is the last step that can fail.
     long directory =
         memory.usableBytes(old) >= needed ? old : memory.reallocate(old, needed + needed / 8);
     walks.moved(old, directory);
@@ -194,7 +203,9 @@ final class PieceWriter implements AutoCloseable {
     return directory;
   }
 
-  /** Frees the pieces of a change that ran out of memory. */
+  /**
+   * Clears the work buffers. If the edit ran out of memory, also frees the pieces that it created.
+   */
   private void finish() {
     for (int at = 0; at < created.length(); at += Piece.ROW_BYTES) {
       long block = Piece.address(created.address() + at);

@@ -20,7 +20,7 @@ final class Pieces {
 
   private Pieces() {}
 
-  /** The directory of an entry that is external. */
+  /** Returns the directory address of a document that is stored outside its keyspace entry. */
   static long of(long entry) {
     return Memory.getLong(Entry.inlineAddress(entry));
   }
@@ -41,7 +41,7 @@ final class Pieces {
     return Memory.getInt(directory + TEXT_LENGTH);
   }
 
-  /** The accounted bytes of all pieces. */
+  /** The memory used by all pieces in bytes, as counted by the allocator. */
   static long pieceMemory(long directory) {
     return Memory.getLong(directory + PIECE_MEMORY);
   }

@@ -24,8 +24,7 @@ public final class Comparisons implements AutoCloseable {
   }
 
   /**
-   * Whether two values are equal. The order of members does not count; {@code 3} is not {@code
-   * 3.0}.
+   * Whether two values are equal. Member order is ignored, but {@code 3} differs from {@code 3.0}.
    */
   public boolean areEqual(Document one, int value, Document other, int otherValue) {
     int length = one.end(value) - value;
@@ -55,7 +54,8 @@ public final class Comparisons implements AutoCloseable {
   }
 
   /**
-   * A filter's comparison. Only numbers, strings and booleans have an order, each among themselves.
+   * Evaluates a comparison in a path filter. Ordering applies only between two numbers, two strings
+   * or two booleans.
    */
   boolean holds(Step.Type operator, Document one, int value, Document other, int otherValue) {
     Kind kind = one.kind(value);
@@ -104,7 +104,7 @@ public final class Comparisons implements AutoCloseable {
     return Double.compare(numbers.value(left, leftEnd) + 0.0, numbers.value(right, rightEnd) + 0.0);
   }
 
-  /** Frees the buffer of long strings. */
+  /** Clears the string decoding buffer, and frees it if it has grown large. */
   public void clear() {
     decoded.clear();
   }

@@ -4,9 +4,9 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.keyspace.JsonDialect;
 
 /**
- * The dialect of the running command. Code consults it wherever the JSON modules differ. Doing so
- * fails the command if its source module is unknown, and prevents it from being propagated
- * verbatim.
+ * Tracks whose semantics the running command follows: RedisJSON's or valkey-json's. Code consults
+ * this class wherever the modules differ. A command that hits such a difference is not propagated
+ * verbatim, and fails if its source module is unknown.
  *
  * <p>Owned by: executor thread.
  */
@@ -14,12 +14,12 @@ public final class Dialect {
 
   private JsonDialect current = JsonDialect.REDIS;
 
-  /** Tells apart the versions of RedisJSON that {@link #current} may treat as one. */
+  /** The exact source dialect. Unlike {@link #current}, it distinguishes all RedisJSON versions. */
   private JsonDialect source = JsonDialect.REDIS;
 
   private boolean isPortable = true;
 
-  /** Begins a command. */
+  /** Resets the state for a new command in the given dialect. */
   public void begin(JsonDialect dialect) {
     source = dialect;
     current =
@@ -34,7 +34,7 @@ public final class Dialect {
     return current;
   }
 
-  /** Whether every module would have done the same so far. */
+  /** Whether the command, up to this point, behaves the same in every JSON module. */
   public boolean isPortable() {
     return isPortable;
   }
@@ -51,9 +51,9 @@ public final class Dialect {
   }
 
   /**
-   * Returns the dialect to follow where the modules differ.
+   * Returns the dialect to follow at a point where the JSON modules differ.
    *
-   * @throws CommandError if it is unknown
+   * @throws CommandError if the dialect is unknown
    */
   public JsonDialect deciding(String difference) {
     if (current == JsonDialect.UNKNOWN) {
@@ -63,7 +63,7 @@ public final class Dialect {
     return current;
   }
 
-  /** Whether valkey-json is {@link #deciding}. */
+  /** Whether to follow valkey-json at a point where the modules differ; see {@link #deciding}. */
   public boolean isValkey(String difference) {
     return deciding(difference) == JsonDialect.VALKEY;
   }
@@ -75,7 +75,10 @@ public final class Dialect {
     }
   }
 
-  /** For an escape that RedisJSON before 8.6 accepts and does not decode. */
+  /**
+   * Refuses a path escape if the command may come from RedisJSON before 8.6, which leaves it
+   * undecoded.
+   */
   void requireDecodedEscapes() {
     if (source == JsonDialect.UNKNOWN) {
       throw undecided("an escape in a path");

@@ -8,8 +8,8 @@ import dev.millrace.engine.json.text.Text;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * The values that a path has matched, in the order in which it found them. Each is a node that
- * knows its parent, so that its location can be written as a path.
+ * The values that a path has matched, in match order. Each match is a tree node with a parent link,
+ * so that its location can be written as a path.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,7 +20,10 @@ public final class Matches implements AutoCloseable {
   private static final int VALUE = 0;
   private static final int PARENT = 1;
 
-  /** The position of a member's name, or the bitwise complement of an element's index. */
+  /**
+   * The column that locates a node in its parent: a member name's position, or {@code ~index} in an
+   * array.
+   */
   private static final int PLACE = 2;
 
   private static final int DEPTH = 3;
@@ -44,7 +47,7 @@ public final class Matches implements AutoCloseable {
     return valueOf(found.get(match, 0));
   }
 
-  /** The position of a match's name if it is a member, otherwise of its value. */
+  /** Returns where a match starts: at the name for an object member, otherwise at the value. */
   public int child(int match) {
     int place = nodes.get(found.get(match, 0), PLACE);
     return place >= 0 ? place : value(match);
@@ -59,7 +62,7 @@ public final class Matches implements AutoCloseable {
     return found.get(match, 0);
   }
 
-  /** The node of the container; for the root, the root. */
+  /** Returns a node's parent. The root is its own parent. */
   public int parentOf(int node) {
     return nodes.get(node, PARENT);
   }
@@ -94,7 +97,7 @@ public final class Matches implements AutoCloseable {
     }
   }
 
-  /** Appends a canonical name in brackets, between single quotes if it needs no escape there. */
+  /** Appends a member name in bracket notation. Uses single quotes if that avoids escaping. */
   public static void appendName(long name, int bytes, Text out) {
     out.append('[');
     if (prefersSingleQuotes(name, bytes)) {
@@ -135,7 +138,7 @@ public final class Matches implements AutoCloseable {
     return ROOT;
   }
 
-  /** Allows for matching every value of a document once. */
+  /** Sets the match limit high enough for every value of the document to match once. */
   void limitFor(Document document) {
     limit = Math.max(LIMIT_MIN, document.length() / 2);
   }
@@ -152,7 +155,10 @@ public final class Matches implements AutoCloseable {
     return nodes.get(node, VALUE);
   }
 
-  /** Adds the node of a child; {@code place} is a name's position or an index's complement. */
+  /**
+   * Adds a child node. {@code place} is a member name's position, or {@code ~index} for an array
+   * element.
+   */
   public int addNode(int parent, int place, int value) {
     if (nodes.count() >= NODES_PER_MATCH * limit && budget.isLimited()) {
       throw tooMany();
@@ -180,7 +186,7 @@ public final class Matches implements AutoCloseable {
     return nodes.count();
   }
 
-  /** Forgets the later nodes and matches. */
+  /** Discards all nodes and matches beyond the given counts. */
   void truncate(int nodeCount, int matchCount) {
     nodes.truncate(nodeCount);
     found.truncate(matchCount);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class PathParser implements AutoCloseable {
-  /** The fixed prefix of the text buffer. */
+  /** The empty member name with its colon. {@link #text} always starts with it. */
   static final String EMPTY_NAME = "\"\":";
 
   private static final int BYTES_MAX = 1 << 20;
@@ -66,7 +66,7 @@ public final class PathParser implements AutoCloseable {
   }
 
   /**
-   * Parses a path, in place of the last one.
+   * Parses a path, replacing the previously parsed path.
    *
    * @throws CommandError with the position of the first invalid byte
    */
@@ -120,7 +120,8 @@ public final class PathParser implements AutoCloseable {
   }
 
   /**
-   * Whether every module selects the same values, unless the {@link Dialect} notes a difference.
+   * Whether the path uses only selectors that work the same in every JSON module. {@link Dialect}
+   * tracks other differences.
    */
   public boolean isPortable() {
     return hasOnlyNamesIndexesAnd(isLegacy ? Step.Type.NAME : Step.Type.WILDCARD);
@@ -141,8 +142,8 @@ public final class PathParser implements AutoCloseable {
   }
 
   /**
-   * Removes the last segment of a path that is not the root, and appends its name and a colon to
-   * {@code out}; false if that segment is an index.
+   * Removes the path's final member name and appends it to {@code out}, with a colon. Returns false
+   * if the path ends in an array index. The path must not be the root.
    */
   public boolean takeLastName(Text out) {
     Step before = null;
@@ -196,7 +197,7 @@ public final class PathParser implements AutoCloseable {
   }
 
   private Step bareName() {
-    // valkey-json takes a dollar sign for the root at the start, and after `..` or `*.`.
+    // valkey-json reads `$` as the root if it starts the path or follows `..` or `*.`.
     if (peek() == '$'
         && (at == start || (at > start + 1 && ".*".indexOf(Memory.getByte(at - 2)) >= 0))) {
       dialect.refuseValkey("an unquoted name that begins with $");
@@ -219,7 +220,7 @@ public final class PathParser implements AutoCloseable {
   private int nameBytes() {
     int octet = peek();
     if (octet >= 0x80) {
-      // RedisJSON needs quotes around such a name.
+      // RedisJSON accepts a non-ASCII name only in quotes.
       dialect.notPortable();
       return Strings.sequenceBytes(at, limit);
     }
@@ -375,7 +376,8 @@ public final class PathParser implements AutoCloseable {
         if (peek() == '\'' && "u/\"".indexOf(letter) >= 0) {
           dialect.refuseValkey("this escape between single quotes");
         }
-        // Every version of RedisJSON decodes a backslash in a filter.
+        // An escaped backslash inside a filter needs no check, because every RedisJSON version
+        // decodes it.
         if (letter == peek() || (letter == '\\' && nesting == 0)) {
           dialect.requireDecodedEscapes();
         }

@@ -18,7 +18,10 @@ public final class PathSearch implements AutoCloseable {
   enum Rules {
     REDIS,
     VALKEY_ELEMENT,
-    /** valkey-json applies a filter to a non-array value itself, using only its direct members. */
+    /**
+     * valkey-json's rules for a non-array value: the filter tests the value itself, and sees only
+     * its direct members.
+     */
     VALKEY_SELF
   }
 
@@ -31,10 +34,13 @@ public final class PathSearch implements AutoCloseable {
   private final Budget budget;
   private final Document literals;
 
-  /** The values of the terms that begin at the root, which are the same for every child. */
+  /**
+   * Caches the values of filter operands that start with {@code $}, which are the same for every
+   * child.
+   */
   private final Rows rootValues = new Rows(1);
 
-  /** A stack of the elements that slices with a negative step have yet to visit. */
+  /** A stack of array elements, used to visit a slice with a negative step in reverse order. */
   private final Rows pending = new Rows(1);
 
   private long searches;
@@ -113,7 +119,10 @@ public final class PathSearch implements AutoCloseable {
     }
   }
 
-  /** As in RedisJSON, an index before the first element selects the first. */
+  /**
+   * Selects an array element. As in RedisJSON, an out-of-range negative index selects the first
+   * element.
+   */
   private void index(int wanted, @Nullable Step rest, int node) {
     int array = matches.valueOf(node);
     int index = wanted >= 0 ? wanted : document.size(array) + wanted;
@@ -138,7 +147,7 @@ public final class PathSearch implements AutoCloseable {
     int count = stride == 0 ? 0 : Math.ceilDiv(to - from, stride);
     int first = stride > 0 ? from : from + (count - 1) * stride;
     int element = Document.NONE;
-    // Text can only be scanned forward.
+    // JSON text can only be scanned forward, so a negative step collects the elements first.
     for (int i = 0; i < count; i++) {
       element =
           i == 0
@@ -212,7 +221,10 @@ public final class PathSearch implements AutoCloseable {
     return result;
   }
 
-  /** Adds the matches of a term after those of the path; returns how many values it has. */
+  /**
+   * Evaluates a filter operand, appending its values to the match list. Returns the number of
+   * values.
+   */
   private int evaluate(Step term, int node) {
     if (term.type == Step.Type.LITERAL) {
       return 1;
@@ -247,8 +259,9 @@ public final class PathSearch implements AutoCloseable {
   }
 
   /**
-   * A comparison holds if it does for any value of each term. In RedisJSON {@code !=} negates
-   * {@code ==}; in valkey-json it needs two values of one kind, and null has no order.
+   * Evaluates a comparison, which is true if any pair of left and right values satisfies it. In
+   * RedisJSON, {@code !=} is the negation of {@code ==}. In valkey-json, {@code !=} requires two
+   * values of the same type, and null supports only {@code ==}.
    */
   private boolean compare(Step comparison, int node) {
     Step left = Objects.requireNonNull(comparison.first);

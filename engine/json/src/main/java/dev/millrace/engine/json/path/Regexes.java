@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The regular expressions of {@code =~}, matched by RE2/J in time linear in the subject.
+ * Evaluates the {@code =~} filter operator with RE2/J, which runs in time linear in the input.
  *
  * <p>Owned by: executor thread.
  */
@@ -30,7 +30,10 @@ final class Regexes {
   private static final java.util.regex.Pattern IGNORES_CASE =
       java.util.regex.Pattern.compile("\\(\\?[msU]*i");
 
-  /** RE2/J 1.8 never finishes folding the case of these nine letters. */
+  /**
+   * Detects patterns that may include U+1C80 to U+1C88. RE2/J 1.8 hangs when case-folding these
+   * letters.
+   */
   private static final java.util.regex.Pattern MAY_COVER_OLD_CYRILLIC =
       java.util.regex.Pattern.compile(
           "[\\x{1c80}-\\x{1c88}]|\\\\x\\{|[^\\x{1c89}-\\x{10ffff}]-\\\\?[\\x{1c89}-\\x{10ffff}]");
@@ -55,7 +58,7 @@ final class Regexes {
   }
 
   /**
-   * Charges only for the characters that are read: a match or an anchor often ends the work early.
+   * Charges the work budget for each character actually read, because matching often stops early.
    */
   private record Metered(String text, Budget budget, int steps) implements CharSequence {
     @Override
@@ -105,7 +108,10 @@ final class Regexes {
     return program;
   }
 
-  /** RE2/J writes counted repetitions out, so nested ones could fill the heap. */
+  /**
+   * Estimates a pattern's compiled size. RE2/J expands counted repetitions, so nested ones could
+   * fill the heap.
+   */
   private static long expandedSize(String source) {
     long[] sizes = new long[source.length() + 1];
     int depth = 0;

@@ -6,8 +6,8 @@ import dev.millrace.engine.json.text.Rows;
 import dev.millrace.engine.json.text.Text;
 
 /**
- * Keeps search results, and finds their locations again after the document has changed. As in
- * RedisJSON, a location is a list of names, and an index is the same as the name of its digits.
+ * Saves path matches, and finds them again after the document has changed. As in RedisJSON, a
+ * location is stored as a list of names, so array index 3 and member name "3" are interchangeable.
  *
  * <p>Owned by: executor thread.
  */
@@ -15,7 +15,10 @@ public final class SavedMatches implements AutoCloseable {
   private final Document document;
   private final Matches matches;
 
-  /** For each search, two counted lists: its nodes (parent, bounds of the name) and its matches. */
+  /**
+   * Holds two length-prefixed lists per saved search: the nodes, then the matches. Each node is
+   * stored as (parent, name start, name end).
+   */
   private final Rows cells = new Rows(1);
 
   private final Text names = new Text();
@@ -54,7 +57,7 @@ public final class SavedMatches implements AutoCloseable {
     cells.set(cells.add(), 0, value);
   }
 
-  /** Matches the saved locations that exist in the open document. */
+  /** Restores the saved matches whose locations still exist in the open document. */
   public void restore(int handle) {
     matches.limitFor(document);
     matches.clear();
@@ -71,7 +74,10 @@ public final class SavedMatches implements AutoCloseable {
     }
   }
 
-  /** A missing value gets a node too, so that the others keep their numbers. */
+  /**
+   * Restores one node. It is added even if its value is gone, so that later nodes keep their
+   * numbers.
+   */
   private void addNode(int parent, int from, int to) {
     int container = matches.valueOf(parent);
     Kind kind = container == Document.NONE ? Kind.NULL : document.kind(container);
@@ -85,7 +91,7 @@ public final class SavedMatches implements AutoCloseable {
     }
   }
 
-  /** The index that a name spells, or -1. */
+  /** Parses a saved name as an array index; -1 if it is not a number. */
   private int index(int from, int to) {
     int first = names.at(from) == '+' ? from + 1 : from;
     long index = first < to ? 0 : -1;

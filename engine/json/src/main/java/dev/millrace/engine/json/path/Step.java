@@ -45,12 +45,15 @@ final class Step {
   @Nullable Step first;
   @Nullable Step next;
 
-  /** An index, a slice's start, or the text position of a name (with its colon) or a literal. */
+  /**
+   * Depending on the type: an array index, a slice's start, or the position of a name (with its
+   * colon) or literal in the parser's buffer.
+   */
   int from;
 
   int to;
   int stride;
 
-  /** The search for which this ROOT term's values are cached, at {@code [from, to)}. */
+  /** For a ROOT operand: the ID of the search whose results are cached at {@code [from, to)}. */
   long search;
 }

@@ -7,8 +7,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what a path selects in valkey-json. A step that does not fit its value <i>fails</i> there,
- * which ends an enclosing union of indexes; the methods return false for that.
+ * Evaluates a path with valkey-json's semantics. In valkey-json, a selector <i>fails</i> if it
+ * cannot apply to its value, and that aborts any enclosing union of indexes. The methods return
+ * false for such a failure.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,7 +19,10 @@ public final class ValkeySearch implements AutoCloseable {
   public enum Purpose {
     CHANGE,
     DELETE,
-    /** A missing last name is a match too, with the value {@link Document#NONE}. */
+    /**
+     * For JSON.SET: a missing final member also counts as a match, with the value {@link
+     * Document#NONE}.
+     */
     SET
   }
 
@@ -46,7 +50,10 @@ public final class ValkeySearch implements AutoCloseable {
     }
   }
 
-  /** Finds the matches for an unknown module, and refuses the command if they depend on it. */
+  /**
+   * Evaluates the path by both valkey-json's and RedisJSON's rules, and fails if the matches
+   * differ. Used when the source module is unknown.
+   */
   public void runBoth(Purpose of) {
     run(of);
     selected.clear();
@@ -66,7 +73,7 @@ public final class ValkeySearch implements AutoCloseable {
 
   private boolean follow(@Nullable Step segment, int node) {
     if (segment == null) {
-      // A filter can select the root, which is not deleted that way.
+      // valkey-json does not delete the root when a filter selects it.
       if (node != matches.root() || purpose != Purpose.DELETE) {
         matches.add(node);
       }
@@ -140,7 +147,10 @@ public final class ValkeySearch implements AutoCloseable {
     return true;
   }
 
-  /** The bounds and their defaults do not depend on the direction. */
+  /**
+   * Selects an array slice. In valkey-json, a negative step does not change the bounds or their
+   * defaults.
+   */
   private boolean slice(Step slice, @Nullable Step rest, int node) {
     int size = document.size(matches.valueOf(node));
     int to = PathSearch.bound(slice.to, size, 0, size);

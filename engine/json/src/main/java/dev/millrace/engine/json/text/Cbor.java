@@ -18,7 +18,10 @@ public final class Cbor {
   private static final int MAP = 5;
   private static final int TAG = 6;
 
-  /** From here on, the low bits of a head say how many bytes its argument has. */
+  /**
+   * If an item's low five bits are at least this value, they give the size of an argument that
+   * follows.
+   */
   private static final int ARGUMENT_FOLLOWS = 24;
 
   /** The tags of typed arrays are {@code 0b010fsell}: float, signed, little-endian, width. */
@@ -28,7 +31,7 @@ public final class Cbor {
   private static final int SIGNED = 8;
   private static final int LITTLE_ENDIAN = 4;
 
-  /** RedisJSON's private tag. */
+  /** RedisJSON's private CBOR tag for an array of bfloat16 numbers. */
   private static final int BF16_ARRAY = 0x10000;
 
   private final Numbers numbers;

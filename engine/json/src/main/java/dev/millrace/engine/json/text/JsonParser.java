@@ -4,8 +4,8 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Validates JSON (RFC 8259) and appends its canonical form to a text. Most input is already
- * canonical, so it is copied in long runs that break only where something must change.
+ * Validates JSON (RFC 8259) and appends its canonical form to a {@link Text} buffer. Most input is
+ * already canonical, so unchanged stretches are copied in bulk.
  *
  * <p>Owned by: one thread.
  */
@@ -22,7 +22,9 @@ public final class JsonParser implements AutoCloseable {
   private long limit;
   private long at;
 
-  /** The input from here to {@link #at} is canonical, and not copied yet. */
+  /**
+   * The start of the canonical input that has not been copied yet. That input ends at {@link #at}.
+   */
   private long run;
 
   private int deepest;
@@ -33,9 +35,9 @@ public final class JsonParser implements AutoCloseable {
   }
 
   /**
-   * Appends one value.
+   * Parses one JSON value and appends its canonical form to the output.
    *
-   * @return how many arrays and objects are nested in it
+   * @return the value's maximum nesting depth
    * @throws CommandError with the position of the first invalid byte
    */
   public int parse(long address, long bytes) {

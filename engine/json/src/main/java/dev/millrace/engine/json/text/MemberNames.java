@@ -3,8 +3,8 @@ package dev.millrace.engine.json.text;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * The names in the objects that the parser has open, innermost last. If an object repeats a name,
- * the last value takes the first one's place, as in RedisJSON.
+ * A stack of the member names of the objects being parsed, used to remove duplicates. As in
+ * RedisJSON, a repeated name keeps its first position and its last value.
  *
  * <p>Owned by: one thread.
  */
@@ -13,7 +13,10 @@ final class MemberNames implements AutoCloseable {
   private static final int POSITION = 1;
   private static final int LENGTH = 2;
 
-  /** The member whose text takes this one's place; {@link #NONE} if this one is a repetition. */
+  /**
+   * Column: for a name's first occurrence, the row of its last occurrence; {@link #NONE} for
+   * duplicates.
+   */
   private static final int WINNER = 3;
 
   private static final int NONE = -1;
@@ -36,7 +39,10 @@ final class MemberNames implements AutoCloseable {
     names.set(row, LENGTH, length);
   }
 
-  /** A quick check of the names from {@code first} on; false if they are certain to differ. */
+  /**
+   * Quickly checks the names from {@code first} onwards for duplicates. False means that there are
+   * none.
+   */
   boolean mayRepeat(int first) {
     if (count() - first > COMPARED_IN_PAIRS_MAX) {
       return true;

@@ -6,10 +6,10 @@ import dev.millrace.engine.memory.RealParser;
 import java.nio.charset.StandardCharsets;
 
 /**
- * JSON numbers. An integer is a number without fraction or exponent that fits into 64 bits, signed
- * or unsigned. Every other number is a double, whose canonical form has the fewest digits that read
- * back as the same value, and always a point or an exponent: {@code 3.0}, {@code 0.001}, {@code
- * 1e16}, {@code 1.5e-7}.
+ * Parses and formats JSON numbers. A number is an integer if it has no fraction or exponent and
+ * fits in 64 bits, signed or unsigned. Every other number is a double. A canonical double uses the
+ * fewest digits that round-trip, and always has a point or an exponent: {@code 3.0}, {@code 0.001},
+ * {@code 1e16}, {@code 1.5e-7}.
  *
  * <p>Owned by: one thread.
  */
@@ -25,7 +25,10 @@ public final class Numbers {
   private final RealParser parser = new RealParser();
   private final StringBuilder digits = new StringBuilder();
 
-  /** The end of the JSON number at {@code at}, or the complement of the address of an error. */
+  /**
+   * Returns the end of the JSON number at {@code at}, or {@code ~address} of the first invalid
+   * byte.
+   */
   public static long end(long at, long limit) {
     long first = is(at, limit, '-') ? at + 1 : at;
     long end = is(first, limit, '0') ? first + 1 : digitsEnd(first, limit);

@@ -15,8 +15,8 @@ public enum Precision {
   private static final int BF16_DROPPED_BITS = 16;
 
   /**
-   * The shortest decimal that has the same value as {@code value} in this format; not finite if the
-   * format cannot hold it. Allocates.
+   * Rounds a value to this format, and returns the shortest decimal that round-trips to the rounded
+   * value. The result is not finite if the value is out of range. This method allocates.
    */
   public double shorten(double value) {
     double rounded = round(value);
@@ -48,7 +48,7 @@ public enum Precision {
     };
   }
 
-  /** Copies a canonical text, with short doubles in each array that holds only numbers. */
+  /** Copies canonical JSON, rounding the numbers in every all-numeric array to this precision. */
   public void shortenArrays(Text text, Numbers numbers, boolean keepsIntegers, Text out) {
     long limit = text.address() + text.length();
     boolean inNumbers = false;

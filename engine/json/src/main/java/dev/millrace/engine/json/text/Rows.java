@@ -51,7 +51,7 @@ public final class Rows implements AutoCloseable {
     cells.truncate(rows * rowBytes);
   }
 
-  /** As {@link Text#clear}. */
+  /** Removes all rows, and frees the buffer if it has grown large; see {@link Text#clear}. */
   public void clear() {
     count = 0;
     cells.clear();

@@ -3,8 +3,8 @@ package dev.millrace.engine.json.text;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * JSON strings. The canonical form is UTF-8, in which only the quote, the backslash and control
- * characters are escaped, each in its shortest way.
+ * Parses and formats JSON strings. The canonical form is UTF-8. It escapes only quotes, backslashes
+ * and control characters, using the shortest escape.
  */
 public final class Strings {
   private static final long ONES = 0x0101010101010101L;
@@ -65,7 +65,7 @@ public final class Strings {
     return (quotes - ONES & ~quotes | backslashes - ONES & ~backslashes) & HIGH_BITS;
   }
 
-  /** The length of the UTF-8 sequence of several bytes at {@code at}; 0 if it is invalid. */
+  /** Returns the length of the multibyte UTF-8 sequence at {@code at}; 0 if it is invalid. */
   public static int sequenceBytes(long at, long limit) {
     int bytes = Integer.numberOfLeadingZeros(~(Memory.getByte(at) << 24));
     if (bytes < 2 || bytes > 4 || at + bytes > limit) {
@@ -93,10 +93,10 @@ public final class Strings {
   }
 
   /**
-   * Appends the canonical form of the string that begins with the quote at {@code at}, which is
-   * {@code "} or, in a path, {@code '}.
+   * Appends the canonical form of a string whose opening quote is at {@code at}. Paths may use
+   * single quotes as well as double quotes.
    *
-   * @return the address after the string, or the complement of the address of an invalid byte
+   * @return the address after the string, or {@code ~address} of the first invalid byte
    */
   public static long canonical(long at, long limit, Text out) {
     byte quote = Memory.getByte(at++);
@@ -145,7 +145,10 @@ public final class Strings {
     return at + 2 * HEX_ESCAPE_BYTES;
   }
 
-  /** The UTF-16 code unit that is escaped there; negative if none is. */
+  /**
+   * Parses a four-digit Unicode escape into a UTF-16 code unit; negative if there is no valid
+   * escape.
+   */
   private static int hexEscape(long at, long limit) {
     if (at + HEX_ESCAPE_BYTES > limit
         || Memory.getByte(at) != '\\'
@@ -191,7 +194,7 @@ public final class Strings {
     }
   }
 
-  /** Appends bytes as a JSON string, which is canonical if they are UTF-8. */
+  /** Appends bytes as a JSON string. The result is canonical if the bytes are valid UTF-8. */
   public static void quote(long from, long bytes, Text out) {
     out.append('"');
     for (long at = from; at < from + bytes; at++) {
@@ -200,7 +203,7 @@ public final class Strings {
     out.append('"');
   }
 
-  /** Appends the bytes that the canonical string {@code [at, end)} stands for. */
+  /** Unescapes the canonical string at {@code [at, end)} and appends its bytes. */
   public static void decode(long at, long end, Text out) {
     at++;
     while (true) {

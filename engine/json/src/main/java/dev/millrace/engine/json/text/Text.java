@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: one thread.
  */
 public final class Text implements AutoCloseable {
-  /** The limit of a document and of a reply. */
+  /** The maximum size of a JSON document or reply. */
   public static final int BYTES_MAX = 512 << 20;
 
   public static final CommandError TOO_LARGE =
@@ -67,7 +67,7 @@ public final class Text implements AutoCloseable {
     Memory.putByte(extend(1), (byte) octet);
   }
 
-  /** Appends bytes from outside this text. */
+  /** Appends bytes from an address, which must not be inside this buffer. */
   public void append(long from, long bytes) {
     if (bytes > 0) {
       Memory.copy(from, extend(bytes), bytes);
@@ -85,7 +85,7 @@ public final class Text implements AutoCloseable {
     Decimal.write(extend(Decimal.length(value)), value);
   }
 
-  /** Appends the part {@code [from, to)} of a text, which may be this one. */
+  /** Appends the range {@code [from, to)} of a buffer. The source may be this buffer. */
   public void append(Text source, int from, int to) {
     if (to > from) {
       long target = extend(to - (long) from);
@@ -109,7 +109,7 @@ public final class Text implements AutoCloseable {
     length = kept;
   }
 
-  /** Empties the text, and returns a large buffer to the system. */
+  /** Empties the buffer, and frees its memory if it has grown large. */
   public void clear() {
     length = 0;
     if (capacity > KEPT_BYTES_MAX) {

@@ -11,7 +11,10 @@ record Address(String host, String ip, int port) {
   /** The maximum length of a host name. */
   static final int MAX_HOST = 255;
 
-  /** Whether the ports match, and either the host names or the IP addresses. */
+  /**
+   * Whether both addresses have the same port, and either the same host name or the same IP
+   * address.
+   */
   boolean isSameAs(Address other) {
     boolean isSameHost = host.equalsIgnoreCase(other.host);
     return port == other.port && (isSameHost || !ip.isEmpty() && ip.equals(other.ip));

@@ -60,7 +60,8 @@ final class Candidacy {
   /** Proceeds once this Sentinel is elected, or aborts on timeout. */
   void tick(Master master, Failover failover) {
     if (failover.epoch != self.epoch) {
-      // Votes are granted only in the latest epoch, and each epoch has at most one leader.
+      // Move the election to the latest epoch, because Sentinels grant no votes in older epochs.
+      // Each epoch still has at most one leader.
       failover.epoch = self.epoch;
       failover.retryAt = Clock.NEVER;
     }

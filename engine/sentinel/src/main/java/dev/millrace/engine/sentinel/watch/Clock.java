@@ -5,7 +5,7 @@ import java.util.Map;
 
 /** The time in milliseconds, and the Sentinel's timing parameters. */
 final class Clock {
-  /** Longer ago than any period. */
+  /** A timestamp meaning "never". It is so far in the past that every timeout has expired. */
   static final long NEVER = Long.MIN_VALUE / 2;
 
   private final World world;

@@ -36,7 +36,8 @@ final class ConfigurationReader {
    * @throws ConfigurationError if one is invalid
    */
   void read(List<List<String>> lines) {
-    // Three passes: global options (they affect host names), monitor lines, then per-master lines.
+    // Read in three passes: global options, monitor lines, then per-master lines. Global options
+    // come first because they affect host name resolution.
     for (int stage = 0; stage < 3; stage++) {
       for (int i = 0; i < lines.size(); i++) {
         List<String> line = lines.get(i);

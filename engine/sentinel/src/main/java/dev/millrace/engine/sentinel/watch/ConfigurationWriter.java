@@ -59,10 +59,11 @@ final class ConfigurationWriter {
     lines.add("leader-epoch", name, master.vote.epoch());
     List<Address> known = new ArrayList<>();
     for (Replica replica : master.replicas) {
-      // The promoted replica is the master already, and the old master will be a replica.
+      // During a failover, list the old master as a replica in place of the promoted replica.
       boolean isMaster = replica.address.isSameAs(master.currentAddress());
       Address address = isMaster ? master.address : replica.address;
-      // Two names may now resolve to one address, and the next start would reject the duplicate.
+      // Skip duplicates, which would be rejected at startup. Two host names may now resolve to one
+      // address.
       if (known.stream().noneMatch(address::isSameAs)) {
         lines.add("known-replica", name, address.host(), address.port());
         known.add(address);

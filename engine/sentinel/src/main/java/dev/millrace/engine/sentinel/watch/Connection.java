@@ -6,7 +6,9 @@ import java.util.function.Consumer;
 
 /** A connection to a server or to another Sentinel. */
 public interface Connection {
-  /** Receives a connection's events. None follow {@link #lost} or {@link #close}. */
+  /**
+   * Receives a connection's events. There are no more events after {@link #lost} or {@link #close}.
+   */
   interface Listener {
     /** Called for a Pub/Sub message or a subscription confirmation. */
     default void pushed(Reply message) {}

@@ -79,7 +79,7 @@ final class Contact {
     String user = isPeer ? self.user : settings.user;
     String password = isPeer ? self.password : settings.password;
     if (isPeer && password.isEmpty()) {
-      // Sentinels that need a password usually share it.
+      // Fall back to this Sentinel's own password, because Sentinels usually share one.
       user = "";
       password = world.password();
     }

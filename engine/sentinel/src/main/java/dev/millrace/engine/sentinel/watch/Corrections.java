@@ -3,8 +3,8 @@ package dev.millrace.engine.sentinel.watch;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
- * Reconfigures replicas that act as a master or follow the wrong one. It waits first, because
- * another Sentinel may announce a newer configuration.
+ * Reconfigures replicas that report being a master or follow the wrong master. Each correction is
+ * delayed, because another Sentinel may be about to announce a newer configuration.
  */
 final class Corrections {
   private static final int HELLO_PERIODS = 4;

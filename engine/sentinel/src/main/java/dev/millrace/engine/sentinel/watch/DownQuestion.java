@@ -26,7 +26,7 @@ final class DownQuestion {
   }
 
   /**
-   * Replies once the vote is on disk.
+   * Replies with the master's state and this Sentinel's vote, after saving any vote to disk.
    *
    * @param words the master's host and port, the epoch, and the candidate's run ID or {@code *}
    */

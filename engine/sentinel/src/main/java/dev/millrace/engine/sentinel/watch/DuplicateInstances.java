@@ -4,9 +4,9 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
 
 /**
- * Detects two entries for the same server, which has moved or has two addresses. Equal run IDs
- * prove it, because each process generates its own. Different run IDs prove nothing, because a
- * restarted server gets a new one.
+ * Detects a server that is monitored twice, because it has moved or has two addresses. Equal run
+ * IDs prove that two entries are the same process. Different run IDs prove nothing, because a
+ * restarted server gets a new ID.
  */
 final class DuplicateInstances {
   private final Roster roster;
@@ -31,7 +31,8 @@ final class DuplicateInstances {
         remove(isBetter ? (Replica) server : replica, master);
       }
     }
-    // Keep the entry while the master is unreachable, because it may be the only route to it.
+    // Remove a replica entry that is really the master. Keep it while the master's own address is
+    // unreachable, because it may be the only working address.
     if (server instanceof Replica replica
         && replica.runId.equals(master.runId)
         && !master.isDown

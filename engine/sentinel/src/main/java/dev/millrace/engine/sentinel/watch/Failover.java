@@ -32,7 +32,7 @@ final class Failover {
     AGREED,
     REFUSED,
     /**
-     * The master knows that the replica is stale or cannot accept writes, so the failover is
+     * The master reported the replica as stale or unable to accept writes, so the failover is
      * aborted.
      */
     VETOED
@@ -49,12 +49,14 @@ final class Failover {
 
   final Cause cause;
 
-  /** True when an operator asked for it, so that no votes are needed. */
+  /** True if an operator requested the failover, in which case no votes are needed. */
   final boolean isForced;
 
   long epoch;
 
-  /** When to retry the election after a split vote; {@link Clock#NEVER} until there is one. */
+  /**
+   * When to retry the election after a split vote; {@link Clock#NEVER} if no retry is scheduled.
+   */
   long retryAt = Clock.NEVER;
 
   State state = State.WAIT_START;

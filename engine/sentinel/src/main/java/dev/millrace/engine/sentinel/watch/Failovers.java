@@ -92,7 +92,9 @@ final class Failovers {
     }
   }
 
-  /** Makes a hello due on every instance, to announce the new master promptly. */
+  /**
+   * Schedules an immediate hello message to every instance, to announce the new master promptly.
+   */
   private static void forceHellos(Master master) {
     master.greetedAt = Clock.NEVER;
     master.replicas.forEach(replica -> replica.greetedAt = Clock.NEVER);

@@ -26,9 +26,14 @@ record Following(
     boolean wasNeverLinked) {
   /** Whether a replica knows the age of its data. */
   enum Age {
-    /** A stock server, or the age is unknown. Only its master's report shows whether it lags. */
+    /**
+     * The replica reports no data age, as with Redis and Valkey. Only the master's INFO shows its
+     * lag.
+     */
     UNKNOWN,
-    /** Its {@code master_link_down_since_seconds} accounts for the age of its data. */
+    /**
+     * The replica knows its data's age, and includes it in {@code master_link_down_since_seconds}.
+     */
     KNOWN,
     /** The age is known and exceeds the replica's {@code replica-max-staleness}. */
     STALE

@@ -77,7 +77,7 @@ final class Handovers {
     return Math.min(MAX_PAUSE, master.settings.failoverTimeout);
   }
 
-  /** Whether the master has agreed, but the replica has not become the master in time. */
+  /** Whether an accepted FAILOVER command has timed out without the replica becoming the master. */
   boolean isOverdue(Master master, Failover failover) {
     return clock.since(failover.stateSince) > pause(master) * 2;
   }
@@ -102,8 +102,8 @@ final class Handovers {
   }
 
   /**
-   * A restarted server may have gained unrelated keys since its last report, so wait for the next
-   * one unless it saves replaced data.
+   * Whether the old master may be demoted without waiting for its next INFO. After a restart it may
+   * hold unrelated keys, so this is safe only if it backs up a dataset before replacing it.
    */
   private static boolean mayConvertAtOnce(Master master) {
     return master.restart == null || master.report.origin().savesReplacedData();

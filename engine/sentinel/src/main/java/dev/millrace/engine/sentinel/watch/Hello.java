@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
  * The hello message by which a Sentinel announces its address and the current master.
  *
  * @param id the run ID of the Sentinel
- * @param epoch its current epoch
- * @param configEpoch the epoch in which that server became the master
+ * @param epoch the Sentinel's current epoch
+ * @param configEpoch the epoch in which the announced master was promoted
  */
 record Hello(
     String ip,

@@ -60,8 +60,9 @@ final class Hellos {
   }
 
   /**
-   * Resolves two masters in the same epoch, which forced failovers can cause. The smaller address
-   * wins and gets a new epoch, so that all Sentinels adopt it.
+   * Handles two Sentinels announcing different masters with the same config epoch, which forced
+   * failovers can cause. The master with the smaller address wins and gets a new epoch, so that all
+   * Sentinels adopt it.
    */
   private void resolveEpochCollision(Peer peer, Hello hello) {
     Master master = peer.master();
@@ -160,7 +161,7 @@ final class Hellos {
     master.configEpoch = hello.configEpoch();
     stateFile.changed();
     if (master.failover != null && master.failover.epoch < hello.configEpoch()) {
-      // Another Sentinel has completed a newer failover, so this one is obsolete.
+      // Cancel the local failover, because another Sentinel has completed a newer one.
       master.failover = null;
     }
     if (!master.address.isSameAs(next)) {

@@ -29,7 +29,10 @@ record History(String id, long offset, String formerId, long formerEnd) {
     return -1;
   }
 
-  /** Whether a server with the other history could continue with this one without losing data. */
+  /**
+   * Whether this replication history continues the other, so a server on the other could follow
+   * without data loss.
+   */
   boolean continues(History other) {
     return id.equals(other.id) || formerId.equals(other.id) && other.offset < formerEnd;
   }

@@ -37,7 +37,7 @@ record InfoReport(
     long durableOffset,
     long keys,
     Origin origin) {
-  /** The placeholder for a server that has not reported yet. */
+  /** The empty report used until a server's first INFO reply. */
   static final InfoReport NONE =
       new InfoReport(
           "",
@@ -57,9 +57,9 @@ record InfoReport(
   private static final int MAX_TEXT = 64 * 1024;
 
   /**
-   * A replica, as its master sees it.
+   * A replica as listed in its master's INFO.
    *
-   * @param lagMillis for how long it has lacked writes, which only a Millrace master reports
+   * @param lagMillis the replication lag; only a Millrace master reports it
    */
   record Listed(String host, int port, long lagMillis) {}
 
@@ -146,7 +146,9 @@ record InfoReport(
     return text.substring(0, Math.min(text.length(), Self.ID_LENGTH));
   }
 
-  /** An ID of zeros stands for no history. */
+  /**
+   * Reads a replication ID field. An all-zero ID means none, and is returned as an empty string.
+   */
   private static String historyId(Map<String, String> fields, String name) {
     String id = fields.getOrDefault(name, "");
     return id.matches("0*") ? "" : id;
@@ -171,7 +173,7 @@ record InfoReport(
     }
     String host = isOld ? parts[0] : part(value, "ip=");
     String port = isOld ? parts[1] : part(value, "port=");
-    // Port 0 is a backup or another reader of the stream, which cannot be promoted.
+    // Skip port 0, which marks a backup tool or similar replication client that cannot be promoted.
     if (!host.isEmpty() && host.length() <= Address.MAX_HOST && !port.equals("0")) {
       to.add(
           new Listed(host, Numbers.leadingInt(port), Numbers.leading(part(value, lagName)) * 1000));

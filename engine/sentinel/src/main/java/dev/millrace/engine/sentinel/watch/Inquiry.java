@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Asks the other Sentinels whether they also consider a master down, and requests their votes. */
 final class Inquiry {
-  /** A peer's reply expires after this many ask periods. */
+  /** A peer's reply expires after this multiple of {@code ask-period}. */
   private static final int VALID_PERIODS = 5;
 
   private final World world;
@@ -26,7 +26,8 @@ final class Inquiry {
 
   /** Queries the peers that are due. */
   void tick(Master master) {
-    // An epoch that is not on disk could be reused after a crash, with the same votes.
+    // Request votes only once the epoch is on disk. Otherwise the epoch and its votes could be
+    // reused after a crash.
     boolean seeksVotes = master.failover != null && stateFile.isSaved(self.epochChange);
     for (Peer peer : master.peers) {
       if (clock.since(peer.toldAt) > clock.period(Period.ASK) * VALID_PERIODS) {

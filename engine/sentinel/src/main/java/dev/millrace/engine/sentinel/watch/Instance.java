@@ -32,7 +32,10 @@ abstract sealed class Instance permits Server, Peer {
   /** The instance type shown in events. */
   abstract String kind();
 
-  /** Whether hellos are exchanged through it. An unrelated server may have other Sentinels. */
+  /**
+   * Whether to exchange hello messages through this instance. Unverified replicas are excluded,
+   * because they may belong to another Sentinel deployment.
+   */
   final boolean carriesHellos() {
     return !(this instanceof Replica replica) || replica.kinship == Server.Kinship.OURS;
   }

@@ -17,7 +17,8 @@ final class Judgement {
   /** Updates an instance's SDOWN state. */
   void tick(Instance one) {
     one.link.closeSilent(one.downAfter());
-    // An unrelated server counts as down, because clients read from every replica that is up.
+    // Treat an unrelated server at a replica's address as down, so that clients do not read from
+    // it.
     boolean isDown =
         silence(one.link) > one.downAfter()
             || one.isUnrelatedReplica()
@@ -40,7 +41,8 @@ final class Judgement {
   }
 
   /**
-   * Whether a responsive master has lost its data, or has been a replica or loading for too long.
+   * Whether a master counts as down although it replies. That is the case if it has lost its data,
+   * or has spent too long loading or acting as a replica.
    */
   private boolean fails(Master master) {
     long twoReports = clock.period(Period.INFO) * 2;

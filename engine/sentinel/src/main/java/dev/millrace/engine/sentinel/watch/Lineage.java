@@ -9,15 +9,17 @@ final class Lineage {
 
   private final SequencedSet<String> all = new LinkedHashSet<>();
 
-  /** The IDs under which the current master has written. Each restart may add one. */
+  /** The replication IDs that the current master has used. Each restart may add an ID. */
   private final SequencedSet<String> current = new LinkedHashSet<>();
 
-  /** Records the IDs of a server that belongs to this master. */
+  /**
+   * Records the replication IDs of a server that is known to be the master or one of its replicas.
+   */
   void add(InfoReport report) {
     report.historyIds().forEach(id -> add(all, id));
   }
 
-  /** Records the ID that the current master writes under. */
+  /** Records the current master's replication ID. */
   void addCurrent(History history) {
     if (history.isKnown()) {
       add(current, history.id());
@@ -43,12 +45,15 @@ final class Lineage {
     return !current.isEmpty();
   }
 
-  /** Whether that server's data descends from any server of this master. */
+  /**
+   * Whether the reporting server shares a replication ID with this master, its predecessors or
+   * their replicas.
+   */
   boolean isSharedBy(InfoReport report) {
     return report.historyIds().stream().anyMatch(all::contains);
   }
 
-  /** Whether that server has replicated from the current master. */
+  /** Whether the reporting server has replicated from the current master. */
   boolean isCurrentIn(InfoReport report) {
     return report.historyIds().stream().anyMatch(current::contains);
   }

@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to an instance, with the timestamps for failure detection. A Sentinel that is a
- * peer for several masters has one shared link.
+ * The connections to an instance, with the timestamps for failure detection. There is only one link
+ * to each peer Sentinel, even if both Sentinels monitor several masters.
  */
 final class Link {
   private static final int MAX_PENDING = 100;
@@ -83,7 +83,7 @@ final class Link {
     return pending;
   }
 
-  /** True while a connection is missing. */
+  /** Whether the command connection or a required Pub/Sub connection is down. */
   boolean isBroken() {
     return commands == null || needsChannel && channel == null;
   }
@@ -168,7 +168,7 @@ final class Link {
     };
   }
 
-  /** The address of this end; empty while it is not connected. */
+  /** The local address of the command connection; empty while disconnected. */
   String localAddress() {
     return commands == null ? "" : commands.connection.localAddress();
   }
@@ -189,7 +189,8 @@ final class Link {
     if (commands != null && commands.isOld() && isUnanswered) {
       closeCommands();
     }
-    // A healthy channel is never silent, because it echoes this Sentinel's own hellos.
+    // A healthy Pub/Sub connection is never silent, because it receives this Sentinel's own hello
+    // messages.
     long silence = clock.period(Period.PUBLISH) * 3;
     if (channel != null && channel.isOld() && clock.since(channel.heardAt) > silence) {
       closeChannel();

@@ -4,8 +4,9 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 import java.util.Collections;
 
 /**
- * Detects a master that has restarted without its data, or was replaced by another server. Its
- * replicas would soon be emptied too, so it immediately counts as down and is failed over.
+ * Detects a master that has restarted without its data, or was replaced by another server. Such a
+ * master is treated as down and failed over at once, before its replicas sync with it and lose
+ * their data too.
  */
 final class LostData {
   private final Clock clock;
@@ -46,7 +47,8 @@ final class LostData {
     if (replica.isDown || !holdsOld || now.history().continues(its.history())) {
       return false;
     }
-    // Data survives without its replication IDs only if it was loaded from a stock server's AOF.
+    // Unknown replication IDs mean that the data is lost. The exception is a Redis or Valkey AOF,
+    // which preserves the data but not the IDs.
     boolean losesIds =
         now.origin().mayHaveLostIds() && !(now.isMillrace() && master.lastRecognized.isMillrace());
     if (!losesIds && its.keys() > 0 && Collections.disjoint(now.historyIds(), its.historyIds())) {

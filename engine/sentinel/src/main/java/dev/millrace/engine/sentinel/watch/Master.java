@@ -10,14 +10,17 @@ import org.jspecify.annotations.Nullable;
 final class Master extends Server {
   final Settings settings;
 
-  /** May be modified during iteration. */
+  /** The master's replicas. The list is copy-on-write, so it may be modified during iteration. */
   final List<Replica> replicas = new CopyOnWriteArrayList<>();
 
   final List<Peer> peers = new CopyOnWriteArrayList<>();
 
   final Lineage lineage = new Lineage();
 
-  /** The epoch in which it became the master; the latest wins. */
+  /**
+   * The epoch in which this server became the master. The configuration with the highest epoch
+   * wins.
+   */
   long configEpoch;
 
   /** Whether a quorum of Sentinels considers the master down (ODOWN). */
@@ -26,7 +29,8 @@ final class Master extends Server {
   long objectivelyDownSince = Clock.NEVER;
 
   /**
-   * This Sentinel's vote for the failover leader, and its {@link StateFileWriter} change number.
+   * This Sentinel's vote for the failover leader. It is on disk once the {@link StateFileWriter}
+   * has saved change number {@link #voteChange}.
    */
   Vote vote = Vote.NONE;
 
@@ -35,7 +39,10 @@ final class Master extends Server {
   /** The failover in progress, or null. */
   @Nullable Failover failover;
 
-  /** The start of the last failover by any Sentinel, and the value for which a delay was logged. */
+  /**
+   * When any Sentinel last started a failover. {@link #delayLoggedFor} copies this value, so that
+   * the retry delay is logged only once.
+   */
   long failoverAt = Clock.NEVER;
 
   long delayLoggedFor = Clock.NEVER;
@@ -43,7 +50,7 @@ final class Master extends Server {
   /** When the master began loading after a restart. */
   long rebootingSince = Clock.NEVER;
 
-  /** The last restart, until it is known whether the data survived. */
+  /** The master's last restart, kept only until it is known whether the data survived. */
   @Nullable Restart restart;
 
   /** Old addresses of replicas that have moved, kept while the master still lists them. */
@@ -79,7 +86,7 @@ final class Master extends Server {
     return null;
   }
 
-  /** The other Sentinel of this ID; null when there is none. */
+  /** Returns the peer Sentinel with this run ID, or null. */
   @Nullable Peer peer(String id) {
     for (Peer peer : peers) {
       if (peer.runId.equals(id)) {

@@ -9,7 +9,7 @@ final class Numbers {
   private static final Pattern LEADING = Pattern.compile("\\s*([-+]?)([0-9]+)");
   private static final Pattern WHOLE = Pattern.compile("0|-?[1-9][0-9]*");
 
-  /** A greater epoch could soon overflow, which would make elections impossible. */
+  /** The largest accepted epoch. A larger one could soon overflow and make elections impossible. */
   private static final long MAX_EPOCH = 1L << 62;
 
   private Numbers() {}

@@ -30,7 +30,10 @@ final class Orders {
     change(server, List.of());
   }
 
-  /** Uses one transaction, so that no client that saw the old role stays connected. */
+  /**
+   * Changes a server's role and disconnects its clients in one transaction, so that no client that
+   * saw the old role stays connected.
+   */
   private static boolean change(Server server, List<String> master) {
     if (server.kinship == Server.Kinship.UNRELATED
         || server.link.isBroken()

@@ -7,14 +7,16 @@ import java.util.Map;
 /**
  * INFO fields that show where a server's data and configuration come from.
  *
- * @param configFile empty if it has none
- * @param mayBeFromDisk false if it certainly loaded no keys at startup
- * @param mayHaveLostIds true if it may have loaded an AOF, or is older than Redis 7
- * @param uptimeMillis its uptime; -1 if not reported
- * @param startedEmpty whether all of its data is known to have been written since startup
- * @param savesReplacedData whether it saves its data to a file before another master replaces it
- * @param hasMoreIds whether it has had more replication IDs than the two in INFO
- * @param earlierIds all of its replication IDs, once they have been queried
+ * @param configFile empty if the server has none
+ * @param mayBeFromDisk false if the server certainly loaded no keys at startup
+ * @param mayHaveLostIds whether a restart may have dropped its replication IDs, because it uses an
+ *     AOF or is older than Redis 7
+ * @param uptimeMillis the uptime; -1 if not reported
+ * @param startedEmpty whether all data is known to have been written since startup
+ * @param savesReplacedData whether the server backs up its dataset before another master's data
+ *     replaces it
+ * @param hasMoreIds whether the server has had more replication IDs than the two in INFO
+ * @param earlierIds all of the server's replication IDs, once they have been queried
  */
 record Origin(
     String configFile,
@@ -41,7 +43,8 @@ record Origin(
         mayBeFromDisk,
         !"0".equals(fields.get("aof_enabled")) || !fields.containsKey("rdb_last_load_keys_loaded"),
         uptime == null ? -1 : Numbers.leading(uptime) * 1000,
-        // A Millrace master that loads its AOF continues under a second ID.
+        // A single replication ID means that no AOF was loaded, because Millrace adds an ID when it
+        // loads one.
         !mayBeFromDisk || (loadedNoRdb && ids == 1),
         Numbers.leading(fields.getOrDefault("repl_keep_replaced_datasets", "")) > 0,
         ids > IDS_IN_INFO,

@@ -27,7 +27,8 @@ final class Promotion {
 
   void choose(Master master, Failover failover) {
     long moment = clock.period(Period.PING);
-    // Offsets are final once the master is down. If it is up, a recent report is close enough.
+    // If the master is down, use INFO reports from after the failure, whose offsets are final.
+    // Otherwise any recent report will do.
     long fresh = master.isDown ? master.downSince : failover.stateSince - moment;
     if (clock.since(failover.stateSince) <= moment && !ReplicaChoice.isInformed(master, fresh)) {
       return;
@@ -44,7 +45,7 @@ final class Promotion {
     events.tell(Level.NOTICE, "+failover-state-send-slaveof-noone", best);
   }
 
-  /** Logs why each replica that answers is not promoted. */
+  /** Logs why each reachable replica was rejected for promotion. */
   void explainRefusal(Master master) {
     for (Replica replica : master.replicas) {
       String objection = choice.objection(replica);

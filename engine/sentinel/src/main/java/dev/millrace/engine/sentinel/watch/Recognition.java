@@ -4,8 +4,8 @@ import dev.millrace.engine.sentinel.watch.Server.Kinship;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
- * Decides whether the process at a known address still belongs to the master. Addresses are reused,
- * and an unrelated server that is made a replica loses its data.
+ * Decides whether the process at a monitored address is still the master or one of its replicas.
+ * Addresses get reused, and turning an unrelated server into a replica would destroy its data.
  */
 final class Recognition {
   /** For how long after a failover clients are assumed to try the old address. */
@@ -28,14 +28,15 @@ final class Recognition {
     } else if (server.report.isLoading()) {
       return;
     } else if (server.report.keys() == 0 && !replicatesElsewhere(server)) {
-      // An empty server has nothing to lose. Do not record it, because it may get a key at any
-      // moment.
+      // Accept an empty server, which has nothing to lose. Do not remember its identity, because it
+      // may get unrelated keys at any moment.
       server.kinship = Kinship.OURS;
     } else if (hasOnlyStrayWrites(server)
         && server.report.origin().savesReplacedData()
         && !replicatesElsewhere(server)) {
-      // Demote it, or stale clients would keep writing to it. They might be another application's,
-      // so it must save its data first. Its history is not the master's and is not recorded.
+      // Accept the server so that it gets demoted; otherwise stale clients would keep writing to
+      // it. This is safe only because it backs up its data, which might be another application's.
+      // Do not record its replication IDs, which are unrelated to the master's.
       server.kinship = Kinship.OURS;
     } else {
       server.kinship = server.master().lineage.isKnown() ? Kinship.UNRELATED : Kinship.UNKNOWN;
@@ -68,8 +69,9 @@ final class Recognition {
   }
 
   /**
-   * Whether this is the master announced to clients, whose data is ours by definition. That does
-   * not hold while it is down, or until {@link LostData} has evaluated a restart.
+   * Whether this server is the master announced to clients, and therefore trusted by definition.
+   * Once replication IDs are known, there are two exceptions. A restarted master must first be
+   * checked by {@link LostData}. A non-empty master must not be down or in a failover.
    */
   private static boolean isAnnouncedMaster(Server server) {
     return server instanceof Master master
@@ -79,7 +81,10 @@ final class Recognition {
             || (!master.isDown && master.failover == null));
   }
 
-  /** Whether it started empty at the master's address while our clients were still sent there. */
+  /**
+   * Whether the server started empty at the former master's address while clients were still using
+   * that address.
+   */
   private static boolean hasOnlyStrayWrites(Server server) {
     Origin origin = server.report.origin();
     return server instanceof Replica replica
@@ -94,7 +99,8 @@ final class Recognition {
     if (follows(server, master.address) || follows(server, master.currentAddress())) {
       return true;
     }
-    // With its link up, it would have reported a replication ID of ours.
+    // Accept a server that follows one of our replicas only while its link is down. With the link
+    // up, it would already have been recognized by its replication ID.
     return !server.report.following().isLinkUp()
         && master.replicas.stream()
             .anyMatch(one -> one.kinship != Kinship.UNRELATED && follows(server, one.address));
@@ -107,8 +113,8 @@ final class Recognition {
   }
 
   /**
-   * A stock server that loads its AOF loses its replication IDs, so its identity cannot be proven.
-   * It is accepted if it has the same config file and a plausible key count.
+   * Whether this looks like a known Redis or Valkey server after a restart. Loading an AOF drops
+   * its replication IDs, so the check uses its config file and key count instead.
    */
   private boolean resemblesRestartedStockServer(Server server) {
     InfoReport now = server.report;
@@ -125,8 +131,8 @@ final class Recognition {
   }
 
   /**
-   * Whether the key count is between its last count and the master's, within a factor of 2; -1 is
-   * unknown.
+   * Whether a key count lies between the server's previous count and the master's count, give or
+   * take a factor of 2. A count of -1 means unknown.
    */
   private static boolean hasPlausibleSize(long keys, long own, long masters) {
     long fewest = own < 0 || masters < 0 ? Math.max(own, masters) : Math.min(own, masters);

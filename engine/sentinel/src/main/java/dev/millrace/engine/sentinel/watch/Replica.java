@@ -21,10 +21,12 @@ final class Replica extends Server {
     }
   }
 
-  /** The replica's observed history since the master last changed. */
+  /** What this Sentinel has seen of the replica's role since the last failover. */
   enum Past {
     UNKNOWN,
-    /** It was replaced as the master, and has not been seen to follow a successor. */
+    /**
+     * The server used to be the master, and has not yet been seen replicating from a new master.
+     */
     FORMER_MASTER,
     FOLLOWED_MASTER
   }
@@ -44,7 +46,7 @@ final class Replica extends Server {
   /** When this Sentinel stopped announcing this address as the master. */
   long announcedUntil = Clock.NEVER;
 
-  /** When the master that it follows last changed. */
+  /** When this replica last reported a change of master. */
   long masterSince;
 
   /** When its master last listed this replica, and under which host. */

@@ -11,16 +11,19 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the replica to promote. It prefers, in order: the master's own history, the lowest
- * priority number, the highest applied offset, the highest fsynced offset, the smallest run ID. A
- * stale replica is selected only at an operator's request.
+ * Selects the replica to promote. Replicas that share the master's replication history come first.
+ * Ties are broken by lowest priority number, highest applied offset, highest fsynced offset, and
+ * smallest run ID. A stale replica is selected only at an operator's request.
  */
 final class ReplicaChoice {
   private static final int MAX_MISSED_PINGS = 5;
   private static final int MAX_MISSED_REPORTS = 3;
   private static final int MAX_LINK_DOWN_PERIODS = 10;
 
-  /** A replica that cannot bound its data's age reports the Unix time, which exceeds this. */
+  /**
+   * Reported ages above this value mean "unknown": such a replica reports the Unix time as its
+   * data's age.
+   */
   private static final long UNBOUNDED_MILLIS = 1_000_000_000_000L;
 
   private final Clock clock;
@@ -50,7 +53,10 @@ final class ReplicaChoice {
     return candidates.stream().min(order(history)).orElse(null);
   }
 
-  /** Why a replica that is otherwise fit was not chosen, and the remedy; null for any other. */
+  /**
+   * Explains why a healthy replica cannot be promoted, with the remedy. Returns null if the replica
+   * is unhealthy or can be promoted.
+   */
   @Nullable String objection(Replica replica) {
     Master master = replica.master();
     if (!isFit(replica, master)) {
@@ -78,13 +84,17 @@ final class ReplicaChoice {
     if (master.role == Role.REPLICA) {
       return false;
     }
-    // A master that is up can wait for a replica that is current.
+    // While the master is up, also reject a replica that reports stale data, because the failover
+    // can wait.
     return (!master.isDown && replica.report.following().age() == Following.Age.STALE)
         || wasAwayTooLong(replica)
         || reportedLag(replica) > master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
   }
 
-  /** The lag last reported by the master; 0 if the replica knows its own age or has caught up. */
+  /**
+   * The replica's lag as last reported by the master; 0 if it has caught up or reports its own data
+   * age.
+   */
   private static long reportedLag(Replica replica) {
     Following following = replica.report.following();
     return following.age() == Following.Age.UNKNOWN
@@ -103,8 +113,8 @@ final class ReplicaChoice {
   }
 
   /**
-   * Whether it may lack everything that the current master has written, and not just the latest
-   * writes. Promoting it would discard all that when the master returns.
+   * Whether the replica may lack all of the current master's writes, not just the latest. Promoting
+   * such a replica would discard those writes when the master returns.
    */
   private static boolean isStale(Replica replica) {
     Master master = replica.master();
@@ -115,8 +125,8 @@ final class ReplicaChoice {
     if (replica.role == Role.MASTER || (report.keys() == 0 && master.lastRecognized.keys() > 0)) {
       return true;
     }
-    // The replica was connected until the last failover, and has not synced with the new master
-    // yet.
+    // Allow for a replica that was connected until the last failover and has not synced with the
+    // new master yet.
     boolean hasLostItsLink =
         !report.following().isLinkUp()
             && report.linkDownMillis() >= 0
@@ -138,11 +148,15 @@ final class ReplicaChoice {
         && clock.since(replica.link.availableAt) <= ping
         && replica.report.following().priority() != 0
         && clock.since(replica.reportedAt) <= report
-        // A replica that reports its age stays fit, because an operator may accept the data loss.
+        // Keep a long-disconnected replica if it reports its data's age, because an operator may
+        // accept the loss.
         && (replica.report.following().age() != Following.Age.UNKNOWN || !wasAwayTooLong(replica));
   }
 
-  /** The master's last history or, if no candidate shares it, the most common one among them. */
+  /**
+   * Returns the replication history in which to compare offsets. This is the master's last history
+   * if any candidate shares it, otherwise the candidates' most common history.
+   */
   private static History history(Master master, List<Replica> candidates) {
     Restart restart = master.restart;
     History last = restart == null ? master.report.history() : restart.before();

@@ -64,7 +64,7 @@ final class Reports {
   /** Reconnects to resolve the replica's host name again, because it may have a new address. */
   private static void resolveAgain(Server server, long reportedBefore) {
     boolean hasName = IpText.of(server.address.host()).isEmpty();
-    // Not at the first report of a connection, or it would reconnect every second.
+    // Skip a connection's first INFO reply, to avoid reconnecting every second.
     if (hasName && reportedBefore >= server.link.triedAt) {
       server.link.close();
     }

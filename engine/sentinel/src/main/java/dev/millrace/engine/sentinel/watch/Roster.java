@@ -96,7 +96,7 @@ final class Roster {
     master.link.release();
   }
 
-  /** Watches a replica; null when there are too many. */
+  /** Starts monitoring a replica. Returns null if the master already has too many. */
   @Nullable Replica addReplica(Master master, Address address) {
     if (isFull(master, master.replicas, "+too-many-slaves")) {
       return null;
@@ -116,7 +116,8 @@ final class Roster {
   }
 
   /**
-   * Adds another Sentinel, sharing its link from another master if any; null if there are too many.
+   * Adds a peer Sentinel for a master, reusing any existing link to that peer. Returns null if the
+   * master already has too many peers.
    */
   @Nullable Peer addPeer(Master master, String id, Address address) {
     if (isFull(master, master.peers, "+too-many-sentinels")) {

@@ -32,7 +32,7 @@ final class Rounds {
     for (Master master : roster.masters()) {
       tick(master);
       if (!tilt.isOn()) {
-        // This must run first, because it expires stale replies from peers.
+        // Run the inquiry before counting the quorum, because it expires stale replies from peers.
         inquiry.tick(master);
         judgement.count(master);
         failovers.tick(master);

@@ -32,7 +32,7 @@ final class Self {
   /** The current epoch: the greatest seen so far. */
   long epoch;
 
-  /** The {@link StateFileWriter} change number that persists this epoch. */
+  /** The current epoch is on disk once the {@link StateFileWriter} has saved this change number. */
   long epochChange;
 
   String announcedIp = "";

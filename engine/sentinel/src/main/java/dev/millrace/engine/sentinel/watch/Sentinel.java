@@ -126,12 +126,12 @@ public final class Sentinel {
     hellos.take(message);
   }
 
-  /** The names of the masters it watches. */
+  /** The names of the monitored masters. */
   public List<String> masterNames() {
     return roster.masters().stream().map(Master::name).toList();
   }
 
-  /** The fields of its section of INFO. */
+  /** The fields of the Sentinel section of INFO. */
   public Map<String, String> info() {
     Map<String, String> fields = new LinkedHashMap<>();
     fields.put("sentinel_masters", Integer.toString(roster.masters().size()));

@@ -2,9 +2,15 @@ package dev.millrace.engine.sentinel.watch;
 
 /** A monitored master or replica, with its latest INFO report. */
 abstract sealed class Server extends Instance permits Master, Replica {
-  /** Whether the process at its address belongs to the master; see {@link Recognition}. */
+  /**
+   * Whether the process at this address is really the master or one of its replicas; see {@link
+   * Recognition}.
+   */
   enum Kinship {
-    /** It has not reported on the present connection, or there is nothing to compare it with. */
+    /**
+     * No INFO reply has arrived on this connection yet, or no replication IDs are known for
+     * comparison.
+     */
     UNKNOWN,
     OURS,
     UNRELATED
@@ -14,7 +20,7 @@ abstract sealed class Server extends Instance permits Master, Replica {
 
   Kinship kinship = Kinship.UNKNOWN;
 
-  /** The last report from this address that was recognized as belonging to the master. */
+  /** The last INFO report from this address that {@link Recognition} verified as our server's. */
   InfoReport lastRecognized = InfoReport.NONE;
 
   /** The time of the last INFO reply. */
@@ -23,7 +29,7 @@ abstract sealed class Server extends Instance permits Master, Replica {
   /** The time of the last INFO request. */
   long askedAt = Clock.NEVER;
 
-  /** The role that it reports, and since when. */
+  /** The role that the server reports; {@link #roleSince} is when it last changed. */
   Role role;
 
   long roleSince;

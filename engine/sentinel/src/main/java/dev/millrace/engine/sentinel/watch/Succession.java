@@ -60,7 +60,10 @@ final class Succession {
     stateFile.changed();
   }
 
-  /** Keeps the replica's run ID, so that it is recognized if its address changes. */
+  /**
+   * Re-adds a replica under the new master. It keeps its run ID, so that it is recognized at a new
+   * address.
+   */
   private void addReplica(
       Master master, Address address, String runId, InfoReport lastRecognized, Past past) {
     if (address.isSameAs(master.address)) {

@@ -68,7 +68,8 @@ final class Turns {
   }
 
   private static boolean isMissing(Replica replica) {
-    // An unidentified replica is not reconfigured until it has loaded, which may take long.
+    // Do not wait for an unverified replica that is still loading. It cannot be reconfigured until
+    // loading ends, which may take a long time.
     boolean isUndecided = replica.report.isLoading() && replica.kinship != Server.Kinship.OURS;
     return !replica.isPromoted() && !replica.isDown && !isUndecided && replica.turn != Turn.DONE;
   }
@@ -96,7 +97,8 @@ final class Turns {
       replica.turn = Turn.IN_PROGRESS;
       events.tell(Level.NOTICE, "+slave-reconf-inprog", replica);
     }
-    // The link of a stuck replica will not come up, and clients should not wait for that.
+    // Count a stuck replica as done: its link will never come up, and clients should not wait for
+    // it.
     if (replica.turn == Turn.IN_PROGRESS
         && ((following.isLinkUp() && following.age() != Following.Age.STALE)
             || following.isStuck())) {

@@ -64,8 +64,8 @@ final class Votes {
   }
 
   /**
-   * The winner of an epoch, or an empty string. Also casts this Sentinel's vote: for the
-   * front-runner, or for itself if there is none.
+   * Returns the run ID of the epoch's election winner, or an empty string. Also casts this
+   * Sentinel's vote, for the leading candidate or, if there is none, for itself.
    */
   String leader(Master master, long epoch) {
     Map<String, Integer> others = count(master, epoch);

@@ -85,7 +85,7 @@ public interface World {
     void ended(int exitCode, int signal);
   }
 
-  /** The least level that the server log shows. */
+  /** The minimum level written to the server log. */
   Level logLevel();
 
   /** Sets {@code loglevel}. */
