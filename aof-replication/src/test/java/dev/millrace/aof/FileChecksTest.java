@@ -132,8 +132,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void l8_aCorruptOldSegmentShouldNeverBeSent(Harm how)
-      throws IOException {
+  void l8_aCorruptOldSegmentShouldNeverBeSent(Harm how) throws IOException {
     long end = segment(1).range().end();
     harm(fileOf(1), how);
 

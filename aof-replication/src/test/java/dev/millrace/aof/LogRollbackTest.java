@@ -77,8 +77,7 @@ class LogRollbackTest {
   /** The divergence point lies in the middle or last segment, either at its start or inside it. */
   @ParameterizedTest
   @ValueSource(strings = {"last", "middle", "start of last", "start of middle"})
-  void shouldMoveDivergedWritesOutOfTheAof(String where)
-      throws IOException {
+  void shouldMoveDivergedWritesOutOfTheAof(String where) throws IOException {
     LogFixture fixture = written(3);
     long last = fixture.log.segments().get(2).range().start();
     long middle = fixture.log.segments().get(1).range().start();

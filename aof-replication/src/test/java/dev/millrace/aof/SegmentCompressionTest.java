@@ -74,8 +74,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void storedFramesAreReadableByTheZstdCli(@TempDir Path directory)
-      throws Exception {
+  void storedFramesAreReadableByTheZstdCli(@TempDir Path directory) throws Exception {
     compressedHistory(LARGE);
     long end = log.segments().getFirst().range().end();
     try (SegmentSource source = source(log, 100)) {

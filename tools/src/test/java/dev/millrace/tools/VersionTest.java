@@ -23,8 +23,7 @@ class VersionTest {
     "docs/java.md, <version>(.+)</version>",
     "docs/install.md, millrace:(\\d\\S+)"
   })
-  void pomAndDocsShouldMatchTheServerVersion(String file, String version)
-      throws IOException {
+  void pomAndDocsShouldMatchTheServerVersion(String file, String version) throws IOException {
     String text = Files.readString(Path.of("..", file));
 
     assertThat(Pattern.compile(version).matcher(text).results().map(match -> match.group(1)))

@@ -302,8 +302,7 @@ class PackagesTest {
 
   @ParameterizedTest
   @CsvSource({"enable, enabled", "disable, disabled"})
-  void debUpgradeShouldPreserveTheExistingSetup(String choice, String state)
-      throws Exception {
+  void debUpgradeShouldPreserveTheExistingSetup(String choice, String state) throws Exception {
     String script =
         """
         mkdir -p old/DEBIAN old/etc/millrace old/usr/lib/systemd/system

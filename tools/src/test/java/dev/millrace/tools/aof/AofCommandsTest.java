@@ -124,8 +124,7 @@ class AofCommandsTest {
   }
 
   @Test
-  void restoreShouldFlagAPossiblyCorruptCommand(@TempDir Path other)
-      throws IOException {
+  void restoreShouldFlagAPossiblyCorruptCommand(@TempDir Path other) throws IOException {
     String last = segments().getLast();
     long command = startOf(last) + Files.size(log.resolve(last));
     append(last, SET_OF_ZEROS);

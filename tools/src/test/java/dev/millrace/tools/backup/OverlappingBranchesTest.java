@@ -57,8 +57,8 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void shouldUseTheOldHistoryBeforeAMasterRollback(
-      boolean inBucket, boolean fullSync) throws IOException {
+  void shouldUseTheOldHistoryBeforeAMasterRollback(boolean inBucket, boolean fullSync)
+      throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
       // The new backup history must start after the old history's last timestamp. Earlier
@@ -82,8 +82,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void shouldSwitchHistoriesAtTheNewMastersFirstWrite(boolean inBucket)
-      throws IOException {
+  void shouldSwitchHistoriesAtTheNewMastersFirstWrite(boolean inBucket) throws IOException {
     try (SteppedBackup backup = diverged(inBucket, false);
         BranchWriter writer = backup.target.append(master.id())) {
       master.tick(1);

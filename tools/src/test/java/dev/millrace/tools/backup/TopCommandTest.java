@@ -113,8 +113,7 @@ class TopCommandTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1_000_000, 1_000_000_000})
-  void shouldFindTheTopKeysOfAZipfWorkload(int keys)
-      throws IOException {
+  void shouldFindTheTopKeysOfAZipfWorkload(int keys) throws IOException {
     Map<String, Long> writes = new HashMap<>();
     Map<String, Long> bytes = new HashMap<>();
     backUp(

@@ -71,7 +71,8 @@ final class BloomRdb {
       ModuleRdb.writeUnsigned(to, BloomChain.hashes(chain, i));
       ModuleRdb.writeDouble(to, BloomChain.bitsPerItem(chain, i));
       ModuleRdb.writeUnsigned(to, BloomChain.bits(chain, i));
-      ModuleRdb.writeUnsigned(to, 0); // log2 of the bit count; 0 means not rounded to a power of two
+      ModuleRdb.writeUnsigned(
+          to, 0); // log2 of the bit count; 0 means not rounded to a power of two
       ModuleRdb.beginString(to);
       saveArray.accept(i);
       ModuleRdb.writeUnsigned(to, BloomChain.items(chain, i));

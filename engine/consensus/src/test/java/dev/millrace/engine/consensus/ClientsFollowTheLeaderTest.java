@@ -91,8 +91,7 @@ class ClientsFollowTheLeaderTest {
 
   @Test
   @Tag("long")
-  void aTakeoverShouldMoveWritersToTheNewLeader()
-      throws Exception {
+  void aTakeoverShouldMoveWritersToTheNewLeader() throws Exception {
     try (LiveGroup group = new LiveGroup(3, "--min-replicas-to-write", "1")) {
       int leader = group.awaitLeader(2);
       int next = (leader + 1) % 3;

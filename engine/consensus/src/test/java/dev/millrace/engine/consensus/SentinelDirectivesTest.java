@@ -21,8 +21,7 @@ class SentinelDirectivesTest {
     "cluster-replica-validity-factor, 0",
     "cluster-migration-barrier, 2"
   })
-  void shouldWarnAboutDirectivesThatHaveNoEffect(String name, String value)
-      throws ConfigException {
+  void shouldWarnAboutDirectivesThatHaveNoEffect(String name, String value) throws ConfigException {
     Config config = new Config();
     List<String> warnings = new ArrayList<>();
     SentinelDirectives.watch(config, warnings::add);

@@ -42,7 +42,8 @@ final class Changes implements AutoCloseable {
     add(action, node, 0, 0);
   }
 
-  @SuppressWarnings("EnumOrdinal") // Ordinals are safe here, because they are stored only for one command.
+  @SuppressWarnings(
+      "EnumOrdinal") // Ordinals are safe here, because they are stored only for one command.
   void add(Action action, int node, int from, int to) {
     int row = rows.add();
     rows.set(row, ACTION, action.ordinal());

@@ -71,7 +71,8 @@ class ConnectionDifferentialTest {
 
   @ParameterizedTest
   @MethodSource("setups")
-  void pipelinesShouldMatchRedisForEveryKindOfDisconnect(String transport, Wire wire, int setup) throws Exception {
+  void pipelinesShouldMatchRedisForEveryKindOfDisconnect(String transport, Wire wire, int setup)
+      throws Exception {
     Certificates certificates = new Certificates(directory);
     int ourPort = ServerProcess.freePort();
     List<String> ours = new ArrayList<>(List.of("--io-transport", transport));

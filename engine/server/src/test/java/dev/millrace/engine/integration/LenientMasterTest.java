@@ -91,8 +91,7 @@ class LenientMasterTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"7.0", "7.4"})
-  void l5_shouldAcceptLenientSyntaxInReplicatedCommands(String version)
-      throws IOException {
+  void l5_shouldAcceptLenientSyntaxInReplicatedCommands(String version) throws IOException {
     byte[] emptyRdb;
     try (RealRedis redis = RealRedis.start()) {
       redis.client().call("SAVE");

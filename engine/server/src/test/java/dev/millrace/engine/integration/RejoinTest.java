@@ -67,8 +67,7 @@ class RejoinTest {
   @ParameterizedTest
   @CsvSource({"redis,killed", "redis,told", "millrace,killed", "millrace,told"})
   @Tag("long")
-  void l5_aFormerMasterShouldRollBackAndPartiallyResync(String kind, String how)
-      throws Exception {
+  void l5_aFormerMasterShouldRollBackAndPartiallyResync(String kind, String how) throws Exception {
     try (LiveServer old = LiveServer.start("--appendonly", "yes");
         SlowLink link = SlowLink.to(old.port(), FAST);
         Successor successor = Successor.of(kind)) {

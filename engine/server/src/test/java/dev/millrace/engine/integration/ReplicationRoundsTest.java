@@ -41,8 +41,7 @@ class ReplicationRoundsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"RMR", "MRM", "MMM"})
-  void shouldRecoverFromFaultsWithoutFullSyncs(String kinds)
-      throws Exception {
+  void shouldRecoverFromFaultsWithoutFullSyncs(String kinds) throws Exception {
     try (ReplicationChain chain = new ReplicationChain(kinds, AMPLE_BACKLOG)) {
       for (int round = 1; round <= ROUNDS; round++) {
         String what =

@@ -294,8 +294,7 @@ class RestartTest {
   }
 
   @Test
-  void startupShouldFailOnACorruptSegment(@TempDir Path directory)
-      throws Exception {
+  void startupShouldFailOnACorruptSegment(@TempDir Path directory) throws Exception {
     Path segment;
     try (InProcessServer server = InProcessServer.start(directory, SMALL)) {
       fill(server);

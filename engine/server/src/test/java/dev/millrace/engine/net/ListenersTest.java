@@ -64,8 +64,7 @@ class ListenersTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldReplaceOnlyStaleUnixSockets(TransportChoice transport)
-      throws Exception {
+  void shouldReplaceOnlyStaleUnixSockets(TransportChoice transport) throws Exception {
     Path path = directory.resolve("s");
     UnixDomainSocketAddress address = UnixDomainSocketAddress.of(path);
     ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address).close();

@@ -201,8 +201,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_aFullRequestQueueShouldNotLoseRequests(TransportChoice transport)
-      throws Exception {
+  void l7_aFullRequestQueueShouldNotLoseRequests(TransportChoice transport) throws Exception {
     NetworkOptions options = NetworkOptions.on(List.of("127.0.0.1"), 0, 2).with(transport);
     try (FakeExecutor server = new FakeExecutor(options, 2, false)) {
       server.nap = new CountDownLatch(1);
@@ -224,8 +223,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_shouldStopReadingFromASuspendedClient(TransportChoice transport)
-      throws Exception {
+  void l7_shouldStopReadingFromASuspendedClient(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       client.send("HOLD\r\n");

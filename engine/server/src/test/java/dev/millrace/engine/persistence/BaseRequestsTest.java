@@ -188,8 +188,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void l5_writesAfterPromotionShouldNotEnterAMismatchedAof()
-      throws IOException {
+  void l5_writesAfterPromotionShouldNotEnterAMismatchedAof() throws IOException {
     on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
     on.say("followed");
     parts.condition.promoted(requests.promoted());

@@ -37,8 +37,7 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @CsvSource({"no, GET", "yes, DEL"})
-  void sigtermShouldAbortAScriptWhenSafe(String appendonly, String command)
-      throws Exception {
+  void sigtermShouldAbortAScriptWhenSafe(String appendonly, String command) throws Exception {
     try (LiveServer server =
         LiveServer.start(
             "--save", "900 1", "--appendonly", appendonly, "--busy-reply-threshold", "10")) {
@@ -73,8 +72,7 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
-  void shouldNotPersistAnUnfinishedTransaction(String appendonly)
-      throws Exception {
+  void shouldNotPersistAnUnfinishedTransaction(String appendonly) throws Exception {
     try (LiveServer server = withSlowScripts(appendonly)) {
       RespClient caller = server.connect();
       caller.text("MULTI");

@@ -209,8 +209,7 @@ class RedisLogTest {
 
   @ParameterizedTest
   @CsvSource({"no, no", "yes, no", "no, yes"})
-  void shouldLoadAMillraceAofModifiedByRedis(String rewritten, String timestamps)
-      throws Exception {
+  void shouldLoadAMillraceAofModifiedByRedis(String rewritten, String timestamps) throws Exception {
     try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
       server.client().text("SET", "first", "ours");
     }

@@ -75,8 +75,7 @@ class CiphersTest {
 
   @Test
   @Tag("long")
-  void shouldMatchOpenSslForRandomCipherLists(@TempDir Path directory)
-      throws ConfigException {
+  void shouldMatchOpenSslForRandomCipherLists(@TempDir Path directory) throws ConfigException {
     String[] words =
         """
         ALL HIGH MEDIUM FIPS TLSv1.2 TLSv1 TLSv1.0 SSLv3 ECDH ECDHE EECDH kECDHE kEECDH DH DHE RSA

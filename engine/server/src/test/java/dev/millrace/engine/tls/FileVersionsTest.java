@@ -13,8 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FileVersionsTest {
   @Test
-  void shouldDetectAChangeWithUnchangedSizeAndMtime(@TempDir Path directory)
-      throws Exception {
+  void shouldDetectAChangeWithUnchangedSizeAndMtime(@TempDir Path directory) throws Exception {
     Config config = new Config();
     config.set(List.of("tls-cert-file", "server.crt"), false);
     Path file = Files.writeString(directory.resolve("server.crt"), "old");

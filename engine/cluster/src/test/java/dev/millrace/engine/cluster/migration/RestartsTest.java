@@ -29,8 +29,7 @@ class RestartsTest {
   private static final int SLOT = 3300;
 
   @Test
-  void aReplicaShouldReplaceAMasterRestoredFromOldData(@TempDir Path volume)
-      throws IOException {
+  void aReplicaShouldReplaceAMasterRestoredFromOldData(@TempDir Path volume) throws IOException {
     try (TwoMasters cluster = new TwoMasters(RestartsTest::withAof, LiveServer::startLean)) {
       ProcessPeer replica = cluster.replica(cluster.first, RestartsTest::withAof);
 

@@ -37,8 +37,7 @@ class CatchUpTest {
   }
 
   @Test
-  void aWipedVoterShouldVoteOnlyForTheLongestLog(@TempDir Path directory)
-      throws IOException {
+  void aWipedVoterShouldVoteOnlyForTheLongestLog(@TempDir Path directory) throws IOException {
     CatchUp catchUp = new CatchUp(directory);
     VoterReport own = report(A, CANDIDATE, -1);
     catchUp.consider(List.of(own, report(B, CANDIDATE, 3), VoterReport.of(C, UNREACHABLE)));
@@ -56,8 +55,7 @@ class CatchUpTest {
   }
 
   @Test
-  void shouldKeepTheCatchUpTargetIndexFixed(@TempDir Path directory)
-      throws IOException {
+  void shouldKeepTheCatchUpTargetIndexFixed(@TempDir Path directory) throws IOException {
     CatchUp catchUp = new CatchUp(directory);
 
     assertThat(catchUp.hasWhatItLost(report(A, FOLLOWER, 8), report(B, LEADER, 9))).isFalse();
