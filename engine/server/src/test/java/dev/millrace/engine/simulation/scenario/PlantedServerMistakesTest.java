@@ -54,7 +54,7 @@ class PlantedServerMistakesTest {
     RECOVERY_IGNORES_PROOFS(
         "has recovered .* other data than the model",
         DEFAULT_SEEDS,
-        new Mutation("aof.Proof", "checksumIn", NO_CHECKSUM)),
+        new Mutation("aof.integrity.Proof", "checksumIn", NO_CHECKSUM)),
     A_PROMOTION_IGNORES_LOCAL_WRITES(
         "other data than the model: 5/local",
         DEFAULT_SEEDS,
@@ -66,7 +66,7 @@ class PlantedServerMistakesTest {
     A_LACK_OF_DESCRIPTORS_REFUSES_WRITES_FOR_GOOD(
         "AOF error on a healthy disk",
         DEFAULT_SEEDS,
-        new Mutation("aof.FileTrouble", "isLackOfDescriptors", FALSE),
+        new Mutation("aof.files.FileTrouble", "isLackOfDescriptors", FALSE),
         new Mutation("engine.persistence.BaseRequests", "mayRenewFailed", FALSE)),
     REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
         "without a cause",
