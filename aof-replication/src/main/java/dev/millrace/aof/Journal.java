@@ -150,7 +150,7 @@ public final class Journal implements EventHandler<StreamEvent> {
   /** Records replication ID changes that preceded this journal's first event. Journal thread. */
   public void catchUp(ReplicationHistory history) {
     try {
-      log.changeHistory(writer.written(), history);
+      log.changeHistory(writer.written(), history, health);
     } catch (IOException e) {
       fail(e.toString());
     }
@@ -273,7 +273,7 @@ public final class Journal implements EventHandler<StreamEvent> {
       }
       case REPLICATION_ID -> {
         if (payload instanceof ReplicationHistory history) {
-          log.changeHistory(event.offset(), history);
+          log.changeHistory(event.offset(), history, health);
         }
       }
       case SYNC_REQUEST -> {

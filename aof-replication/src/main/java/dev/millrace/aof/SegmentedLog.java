@@ -380,10 +380,11 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /** Records a change of replication ID at {@code offset}. Journal thread. */
-  void changeHistory(long offset, ReplicationHistory newHistory) throws IOException {
+  void changeHistory(long offset, ReplicationHistory newHistory, JournalHealth health)
+      throws IOException {
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory));
     // Fsync the new ID now, because a copy of this AOF may continue under the old ID (law L5).
-    ledger.sync();
+    health.withRoom(ledger::sync);
     history = newHistory;
   }
 

@@ -1,6 +1,7 @@
 package dev.millrace.aof.ledger;
 
 import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
@@ -145,8 +146,11 @@ public final class ChronicleLedger implements Ledger {
     if (synced >= upTo || suspended) {
       return;
     }
-    if (unwritable instanceof DiskFullException full) {
-      throw full;
+    // Callers recognize these two errors and retry, so do not wrap them.
+    if (unwritable != null
+        && (unwritable instanceof DiskFullException
+            || FileTrouble.isLackOfDescriptors(unwritable))) {
+      throw unwritable;
     }
     throw new IOException("the ledger cannot be written", unwritable);
   }

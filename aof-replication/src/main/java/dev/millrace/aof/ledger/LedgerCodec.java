@@ -220,7 +220,7 @@ public final class LedgerCodec {
   }
 
   private static String text(ByteBuffer from) {
-    byte[] bytes = new byte[from.getShort()];
+    byte[] bytes = new byte[Short.toUnsignedInt(from.getShort())];
     from.get(bytes);
     return new String(bytes, StandardCharsets.UTF_8);
   }

@@ -69,6 +69,20 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
+  void aPromotionShouldWaitForFileDescriptors() {
+    SimulatedServer replica = SimulatedServer.start("appendfsync always");
+    replica.follow(SimulatedServer.start());
+    replica.disk.device().exhaustDescriptors();
+
+    replica.connect().send("REPLICAOF", "NO", "ONE");
+    sleepMillis(3000);
+
+    assertThat(replica.log()).contains("NO_DESCRIPTORS").doesNotContain("FAILED");
+    assertRecovers(replica);
+  }
+
+  @Test
+  @Simulated
   void aRecreatedAofDirectoryShouldSurviveAPowerFailure() {
     SimulatedServer server = SimulatedServer.start(SMALL_SEGMENTS);
     server.disk.device().exhaustDescriptors();
