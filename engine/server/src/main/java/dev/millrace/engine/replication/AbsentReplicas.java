@@ -89,15 +89,15 @@ final class AbsentReplicas {
 
   /**
    * Removes a replica that reconnected from a new address, identified by its PSYNC position.
-   * Returns false if no entry matches. If several match, prefers an entry with the same port.
-   * Removing the wrong replica's entry is harmless: when that replica reconnects, it removes the
-   * leftover entry.
+   * Returns false if no entry matches. If several match, prefers an entry with the same port. The
+   * entry's grace period continues, because the new address may belong to another replica with the
+   * same position, such as a clone.
    */
   boolean forgetMoved(ReplicaOf newAddress, ReplicationId askedId, long askedOffset) {
     return entries.stream()
         .filter(each -> each.mayAskFor(askedId, askedOffset))
         .min(Comparator.comparing(each -> each.address().port() != newAddress.port()))
-        .map(each -> forget(each.address()))
+        .map(entries::remove)
         .orElse(false);
   }
 

@@ -48,6 +48,14 @@ public final class Replica {
     }
   }
 
+  /** What this connection tells about the replica's position. */
+  private enum PositionState {
+    UNKNOWN,
+    KNOWN,
+    /** The position is known, but the replica seems to use a newer connection. */
+    SUPERSEDED
+  }
+
   /**
    * The data that a connection has requested. If it requests several kinds, the constant declared
    * last wins.
@@ -93,7 +101,7 @@ public final class Replica {
   private @Nullable Replica channel;
   private boolean acknowledges = true;
   private @Nullable ReplicationId followedId;
-  private boolean isPositionKnown;
+  private PositionState positionState = PositionState.UNKNOWN;
   private boolean isWritable = true;
   private long ackOffset;
   private long durableOffset = -1;
@@ -308,7 +316,7 @@ public final class Replica {
     ackOffset = Math.max(ackOffset, offset);
     durableOffset = Math.max(durableOffset, durable);
     ackMillis = nowMillis;
-    isPositionKnown = true;
+    positionState = PositionState.KNOWN;
     if (sender != null) {
       sender.acknowledged();
     }
@@ -316,7 +324,7 @@ public final class Replica {
 
   /** Whether the replica has acknowledged an offset on this connection. */
   boolean isPositionKnown() {
-    return isPositionKnown;
+    return positionState == PositionState.KNOWN;
   }
 
   /** Records the replication ID of the stream being sent. */
@@ -334,12 +342,16 @@ public final class Replica {
    * this connection clears the mark.
    */
   void superseded() {
-    isPositionKnown = false;
+    positionState = PositionState.SUPERSEDED;
+  }
+
+  boolean isSuperseded() {
+    return positionState == PositionState.SUPERSEDED;
   }
 
   /** The position to remember if the link closes now; null if the replica could not resume. */
   @Nullable AbsentReplica position() {
-    if (!isPositionKnown || state != State.ONLINE || followedId == null) {
+    if (positionState == PositionState.UNKNOWN || state != State.ONLINE || followedId == null) {
       return null;
     }
     long sent = Math.max(ackOffset, sender == null ? 0 : sender.sentOffset());
@@ -361,7 +373,7 @@ public final class Replica {
 
   /** The acknowledged offset, or the sent offset before the first ACK. */
   long reachedOffset() {
-    return isPositionKnown ? ackOffset : sentOffset();
+    return isPositionKnown() ? ackOffset : sentOffset();
   }
 
   /**

@@ -61,6 +61,7 @@ public final class Replicas {
       AbsentReplica position = former.position();
       if (position != null
           && position.isServer()
+          && !former.isSuperseded()
           && position.mayAskFor(askedId, askedOffset)
           && nowMillis - former.ackMillis() >= SILENT_MILLIS) {
         former.superseded();
@@ -81,7 +82,7 @@ public final class Replicas {
     List<AbsentReplica> positions = new ArrayList<>();
     for (Replica replica : attached) {
       AbsentReplica position = replica.position();
-      if (position != null && position.isServer()) {
+      if (position != null && position.isServer() && !replica.isSuperseded()) {
         positions.add(position);
       }
     }
@@ -110,7 +111,7 @@ public final class Replicas {
    */
   void detach(Replica replica, long end, long nowMillis) {
     AbsentReplica position = attached.remove(replica) ? replica.position() : null;
-    if (position != null && !position.isServer()) {
+    if (position != null && (!position.isServer() || replica.isSuperseded())) {
       absent.grant(Grace.of(position, end, nowMillis));
     } else if (position != null && at(position.address()) == null) {
       absent.left(position);

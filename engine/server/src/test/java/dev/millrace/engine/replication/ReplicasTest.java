@@ -155,7 +155,7 @@ class ReplicasTest {
     assertThat(claims()).extracting(Claim::offset).containsExactly(20L, 30L, 10L, 40L, 50L);
 
     resumes("tool", 0, 10);
-    resumes("a-moved", 1, 20);
+    resumes("a", 1, 20);
     replicas.absent().forget(new ReplicaOf("d", 1));
     assertThat(claims()).containsExactly(new Claim(30, 100), new Claim(40, 100));
 
@@ -172,5 +172,18 @@ class ReplicasTest {
     assertThat(claims()).containsExactly(new Claim(20, 100));
     replicas.absent().endGraces(70_000, 10_000);
     assertThat(claims()).isEmpty();
+  }
+
+  @Test
+  void aCloneShouldNotEndTheGracePeriodOfItsOriginal() {
+    leaves(syncs("away", 1, 20));
+    Replica silent = syncs("silent", 1, 30);
+    nowMillis += 10_000;
+
+    resumes("clone-of-away", 1, 20);
+    resumes("clone-of-silent", 1, 30);
+    leaves(silent);
+
+    assertThat(claims()).extracting(Claim::offset).containsExactly(20L, 30L);
   }
 }
