@@ -25,6 +25,7 @@ public final class Host {
   private final long uptimeNanos;
   private long clockErrorMicros;
   private int connections;
+  private int connectionsAtStart;
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private @Nullable Node node;
   private Consumer<Server> beforeStart = _ -> {};
@@ -52,6 +53,7 @@ public final class Host {
     if (node != null && node.isRunning()) {
       throw new IllegalStateException(name + " is running a server");
     }
+    connectionsAtStart = connections;
     node = new Node(world, this, bounds, directory, List.of(directives));
     return node;
   }
@@ -90,6 +92,11 @@ public final class Host {
   /** Returns the sockets of the most recently started server, or null if no server was started. */
   @Nullable SimulatedNetwork network() {
     return node == null ? null : node.network;
+  }
+
+  /** Whether the connection from this port was opened before the server's latest start. */
+  public boolean isPortOfEarlierServer(int port) {
+    return port - EPHEMERAL_PORTS < connectionsAtStart;
   }
 
   InetSocketAddress ephemeralPort() {

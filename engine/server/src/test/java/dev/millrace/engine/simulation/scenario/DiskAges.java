@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
+import static dev.millrace.engine.simulation.scenario.Event.AOF_ERROR;
 import static dev.millrace.engine.simulation.scenario.Event.BRIEFLY_HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
@@ -132,6 +133,9 @@ final class DiskAges {
   }
 
   private String excuse(Duration past) {
+    if (member.needsRestart() && member.events.within(past, AOF_ERROR)) {
+      return "a delayed replica needs a restart";
+    }
     if (member.events.within(past, NO_AOF, FILE_REMOVED)) {
       return "a new AOF, or a removed file";
     }

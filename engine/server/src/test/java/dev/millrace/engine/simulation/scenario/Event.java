@@ -13,6 +13,8 @@ enum Event {
   TIGHT_DISK,
   /** Disk operations fail with EIO, or the server has run out of file descriptors. */
   FAILING_DISK,
+  /** The kind of {@link #FAILING_DISK} in which operations fail with EIO. */
+  IO_ERRORS,
   /** An AOF file is removed or corrupted. A corruption also records {@link #CORRUPTION}. */
   REMOVAL,
   CORRUPTION,

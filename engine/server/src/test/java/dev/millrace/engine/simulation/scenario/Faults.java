@@ -9,6 +9,7 @@ import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
 import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.IO_ERRORS;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_TAIL;
 import static dev.millrace.engine.simulation.scenario.Event.REMOVAL;
 import static dev.millrace.engine.simulation.scenario.Event.SHUTDOWN;
@@ -121,7 +122,9 @@ final class Faults {
                 Operation.CREATE,
                 Operation.DELETE));
     operations.forEach(member.disk.device()::fail);
+    member.events.begin(IO_ERRORS);
     lasting(member, FAILING_DISK, operations.toString(), draw.millis(10, 3000));
+    member.events.end(IO_ERRORS);
     member.disk.device().repair();
   }
 

@@ -6,6 +6,7 @@ import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
 import static dev.millrace.engine.simulation.scenario.Event.FORCED_SHUTDOWN;
 import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.IO_ERRORS;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_HISTORY;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_TAIL;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
@@ -83,7 +84,7 @@ final class Member {
   private @Nullable String masterAddress;
   private @Nullable Node node;
   private long startedNanos;
-  private boolean startedWithAof;
+  private boolean startedWithWholeAof;
   private boolean startedAfterCleanExit;
   private boolean isIsolated;
 
@@ -191,7 +192,8 @@ final class Member {
     }
     FileSystem files = disk.mount();
     startedNanos = world.nanos();
-    startedWithAof = AofFiles.of(this).hasManifest();
+    AofFiles found = AofFiles.of(this);
+    startedWithWholeAof = found.hasManifest() && !found.isBeingReplaced();
     startedAfterCleanExit = node != null && node.exitStatus().equals(OptionalInt.of(0));
     Node started = host.start(files.getPath("/" + DIRECTORY), lines.toArray(String[]::new));
     node = started;
@@ -239,6 +241,11 @@ final class Member {
     endListeners.forEach(listener -> listener.accept(end));
   }
 
+  /** Whether this is a delayed replica whose AOF had an I/O error. Only a restart repairs that. */
+  boolean needsRestart() {
+    return settings.isDelayed() && events.since(startedNanos, IO_ERRORS);
+  }
+
   boolean hadBeenReady() {
     return hasLogged(READY);
   }
@@ -262,8 +269,7 @@ final class Member {
     } else {
       // Startup may fail on a full disk only if the server still has to create its AOF, or to
       // finish replacing it.
-      boolean isNew =
-          hasLogged("dump.rdb") || !startedWithAof || AofFiles.of(this).isBeingReplaced();
+      boolean isNew = hasLogged("dump.rdb") || !startedWithWholeAof;
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
     }
   }

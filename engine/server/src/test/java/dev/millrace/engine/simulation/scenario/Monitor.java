@@ -176,7 +176,7 @@ final class Monitor {
   }
 
   private String excuseOfAofError(Info info) {
-    if (member.settings.isDelayed() && member.events.since(member.startedNanos(), FAILING_DISK)) {
+    if (member.needsRestart()) {
       return "a delayed replica needs a restart";
     }
     return member.events.isOngoing(
@@ -216,10 +216,7 @@ final class Monitor {
                 FILE_REMOVED,
                 CLOCK_JUMP)
             || deployment.members().stream()
-                .anyMatch(any ->
-                    any.events.isOngoing(FAILING_DISK)
-                        || (any.settings.isDelayed()
-                            && any.events.since(any.startedNanos(), FAILING_DISK)))
+                .anyMatch(any -> any.events.isOngoing(FAILING_DISK) || any.needsRestart())
             || deployment.replicas().stream()
                 .anyMatch(replica -> replica.events.isOngoing(TIGHT_DISK));
     boolean judges =

@@ -23,6 +23,11 @@ final class MutatingLoader extends ClassLoader {
   MutatingLoader(List<Mutation> mutations) {
     super(MutatingLoader.class.getClassLoader());
     this.mutations = mutations;
+    for (Mutation mutation : mutations) {
+      if (getResource("dev/millrace/" + mutation.className.replace('.', '/') + ".class") == null) {
+        throw new IllegalArgumentException("no such class: " + mutation.className);
+      }
+    }
   }
 
   @Override

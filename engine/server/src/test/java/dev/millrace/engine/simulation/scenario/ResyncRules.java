@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 final class ResyncRules {
   private static final Pattern FULL =
       Pattern.compile(
-          "([\\d.]+):\\d+ asked for .* AOF (?:none|\\[\\d+, (\\d+)\\)); full sync, .*?\\(([A-Z_]+)\\)");
+          "(?<ip>[\\d.]+):(?<port>\\d+) asked for .* AOF (?:none|\\[\\d+, (?<end>\\d+)\\));"
+              + " full sync, .*?\\((?<rule>[A-Z_]+)\\)");
 
   /**
    * The last time at which a master's INFO listed a replica as online, and the master's offset at
@@ -84,7 +85,11 @@ final class ResyncRules {
   private void checkLogLine(Member member, String line) {
     Matcher decision = FULL.matcher(line);
     if (decision.find()) {
-      Member replica = deployment.at(decision.group(1));
+      Member replica = deployment.at(decision.group("ip"));
+      if (replica.host.isPortOfEarlierServer(Integer.parseInt(decision.group("port")))) {
+        // The replica has restarted since it sent this request, so nobody receives the sync.
+        return;
+      }
       member.require(
           isRequired(member, replica, decision), "began a full sync without a cause: " + line);
       tally.judged(Check.FULL_SYNC_CAUSE);
@@ -109,7 +114,7 @@ final class ResyncRules {
   private boolean isRequired(Member master, Member replica, Matcher decision) {
     long since = caughtUpNanos.getOrDefault(replica, 0L);
     boolean hasNewAof = master.events.since(since, FULL_SYNC, RENEWAL);
-    return switch (decision.group(3)) {
+    return switch (decision.group("rule")) {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
           mayHaveDiverged(replica)
               || master.events.since(since, FULL_SYNC)
@@ -123,6 +128,8 @@ final class ResyncRules {
               || replica.events.isOngoing(UNSETTLED)
               || (replica.events.since(since, UNSETTLED)
                   && replica.events.since(since, ROLE_CHANGE, DOWN));
+      // A corrupt sector can hide the beginning of the command at the requested offset.
+      case "WITHIN_COMMAND" -> master.events.since(since, CORRUPTION);
       case "BEFORE_BACKLOG" -> master.events.since(since, NO_AOF);
       case "GAP_TOO_COSTLY" ->
           !master.settings.is("repl-log-max-gap-percent", "0")
@@ -143,7 +150,9 @@ final class ResyncRules {
                   LOST_HISTORY)
               // A replica that crashes may have acknowledged more than it had written.
               || replica.events.since(since, DOWN)
-              || isGraceOver(master, replica, Long.parseLong(decision.group(2)));
+              // Once a full sync has begun, the master no longer retains the replica's old offset.
+              || fullSyncNanos.getOrDefault(replica, -1L) > since
+              || isGraceOver(master, replica, Long.parseLong(decision.group("end")));
       default -> false;
     };
   }
