@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The output buffer limits for each client class ({@code client-output-buffer-limit}).
  *
  * <p>The replica limit is accepted but never enforced: a slow replica is served from the AOF
- * instead of being disconnected (law L4).
+ * instead of being disconnected (law L3).
  */
 public record OutputBufferLimits(Limit normal, Limit replica, Limit pubsub) {
   /**
