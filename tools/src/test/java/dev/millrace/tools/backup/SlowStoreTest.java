@@ -8,6 +8,7 @@ import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.store.FakeS3;
 import dev.millrace.tools.store.MemoryStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,6 +94,16 @@ class SlowStoreTest {
                     () -> new Jedis("127.0.0.1", port, 30_000),
                     client -> client.ping().equals("PONG"))) {
       fill(master);
+      // Hold the uploads until Redis gives up. A fixed delay can be too short on a busy machine.
+      store.before((call, name) -> {
+        if (call == MemoryStore.Call.PUT && name.contains("/base-")) {
+          Awaitility.await()
+              .atMost(1, TimeUnit.MINUTES)
+              .until(
+                  () -> Files.readString(root.resolve("redis.log")).contains("timedout replica"));
+        }
+      });
+
       assertThat(backUp(port)).contains("the next sync is not diskless");
       assertThat(master.info("stats")).contains("sync_full:2\r");
     }

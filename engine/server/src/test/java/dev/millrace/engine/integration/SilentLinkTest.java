@@ -93,6 +93,10 @@ class SilentLinkTest {
       await()
           .atMost(Followers.PATIENCE)
           .until(() -> "up".equals(replica.infoField("replication", "master_link_status")));
+      // Also wait for the replica's second connection, which measures the age of its data.
+      await()
+          .atMost(Followers.PATIENCE)
+          .until(() -> replica.infoNumber("replication", "master_data_age_ms") >= 0);
       long descriptors = descriptors(replica);
 
       link.fallSilent();
@@ -112,7 +116,8 @@ class SilentLinkTest {
           .contains("Successful partial resynchronization with master.");
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
-      assertThat(descriptors(replica)).isLessThanOrEqualTo(descriptors);
+      // Poll, because saving the age of the data briefly opens another descriptor.
+      await().until(() -> descriptors(replica) <= descriptors);
     }
   }
 

@@ -38,7 +38,7 @@ class ReplacementSimulationTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldEndWell(Situation situation) {
+  void shouldPassEachScenario(Situation situation) {
     simulate(situation, 1, SEEDS / 4);
   }
 
