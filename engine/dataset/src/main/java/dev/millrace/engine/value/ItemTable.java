@@ -105,6 +105,12 @@ public final class ItemTable {
     return dict.find(address, length, Memory.hash(address, length));
   }
 
+  /** Finds an item in an entry's table, without the cost of {@link #open}. Returns 0 if absent. */
+  public static long find(long entry, Dict.Keys keys, long address, int length) {
+    return Dict.findStored(
+        Entry.inlineAddress(entry), keys, address, length, Memory.hash(address, length));
+  }
+
   /** Adds an item whose key is absent. */
   public void insert(long item, long itemHash) {
     dict.insert(item, itemHash);

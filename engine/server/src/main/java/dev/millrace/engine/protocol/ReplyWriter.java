@@ -377,11 +377,13 @@ public final class ReplyWriter extends ReplyChain {
     int i = 0;
     while (i < n) {
       int stop = i + (int) Math.min(n - i, spaceFor(n - i));
+      long origin = at - i;
       for (; i < stop; i++) {
         char c = text.charAt(i);
         boolean lineBreak = oneLine && (c == '\r' || c == '\n');
-        put(lineBreak ? (byte) ' ' : c > 0xff ? (byte) '?' : (byte) c);
+        Memory.putByte(origin + i, lineBreak ? (byte) ' ' : c > 0xff ? (byte) '?' : (byte) c);
       }
+      at = origin + stop;
     }
   }
 

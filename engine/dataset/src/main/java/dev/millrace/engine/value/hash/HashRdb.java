@@ -2,6 +2,8 @@ package dev.millrace.engine.value.hash;
 
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.Decimal;
+import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
@@ -13,7 +15,6 @@ import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.ValueSource;
 import dev.millrace.engine.value.ZiplistReader;
 import dev.millrace.engine.value.ZipmapReader;
-import dev.millrace.engine.value.set.MemberSet;
 import java.io.IOException;
 
 /**
@@ -169,17 +170,34 @@ final class HashRdb {
     }
   }
 
+  /** Looks for a duplicate field, using a temporary hash table of positions in the listpack. */
   private boolean hasFieldTwice(long lp) {
-    try (MemberSet seen = new MemberSet(memory)) {
-      seen.expect(Listpack.count(lp) / 2);
-      for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
+    long slots = 2 * Long.highestOneBit(Listpack.count(lp) + 1L);
+    long positions = memory.allocate(slots * Integer.BYTES + Decimal.MAX_LENGTH);
+    long digits = positions + slots * Integer.BYTES;
+    Memory.fill(positions, slots * Integer.BYTES, (byte) 0);
+    try {
+      for (int pos = Listpack.first(lp);
+          pos != 0;
+          pos = Listpack.next(lp, Listpack.next(lp, pos))) {
         Listpack.read(lp, pos, element);
-        if (!seen.add(element)) {
-          return true;
+        long text = element.isInteger() ? digits : element.address();
+        int length = element.isInteger() ? element.copyTo(digits) : element.length();
+        for (long probe = Memory.hash(text, length); ; probe++) {
+          long slot = positions + (probe & (slots - 1)) * Integer.BYTES;
+          if (Memory.getInt(slot) == 0) {
+            Memory.putInt(slot, pos);
+            break;
+          }
+          Listpack.read(lp, Memory.getInt(slot), element);
+          if (element.equalTo(text, length)) {
+            return true;
+          }
         }
-        pos = Listpack.next(lp, pos);
       }
       return false;
+    } finally {
+      memory.free(positions);
     }
   }
 

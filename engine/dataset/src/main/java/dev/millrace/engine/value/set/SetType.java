@@ -111,8 +111,7 @@ public final class SetType extends PackedOrTable {
         return Listpack.find(lp, Listpack.first(lp), address, length, 0) != 0;
       }
       default -> {
-        table.open(entry);
-        return table.find(address, length) != 0;
+        return ItemTable.find(entry, MemberItem.KEYS, address, length) != 0;
       }
     }
   }
@@ -132,8 +131,7 @@ public final class SetType extends PackedOrTable {
         return Listpack.findInteger(lp, Listpack.first(lp), number, 0) != 0;
       }
       default -> {
-        table.open(entry);
-        return table.find(text, Decimal.format(number, text)) != 0;
+        return ItemTable.find(entry, MemberItem.KEYS, text, Decimal.format(number, text)) != 0;
       }
     }
   }

@@ -109,13 +109,14 @@ final class SortedSetRdb {
       return loadListpack(from, database, keyAddress, keyLength, hash, expireAt);
     }
     SortedSetBuilder builder = type.builder();
-    builder.begin(0);
+    long members = rdbType == ZIPLIST ? 0 : from.length();
+    builder.begin(members);
     boolean whole = false;
     try {
       if (rdbType == ZIPLIST) {
         readZiplist(from, builder);
       } else {
-        readMembers(from, rdbType == BINARY_SCORES, builder);
+        readMembers(from, members, rdbType == BINARY_SCORES, builder);
       }
       builder.order();
       whole = true;
@@ -130,9 +131,8 @@ final class SortedSetRdb {
     return builder.store(database, keyAddress, keyLength, hash, expireAt, rdbType == ZIPLIST);
   }
 
-  private void readMembers(ValueSource from, boolean binary, SortedSetBuilder builder)
+  private void readMembers(ValueSource from, long members, boolean binary, SortedSetBuilder builder)
       throws IOException {
-    long members = from.length();
     for (long i = 0; i < members; i++) {
       from.string();
       long address = from.address();

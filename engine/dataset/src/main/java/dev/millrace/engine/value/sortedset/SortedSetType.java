@@ -73,8 +73,7 @@ public final class SortedSetType extends PackedOrTable {
   /** Whether the member exists; if so, {@link #score()} returns its score. */
   public boolean find(long entry, long address, int length) {
     if (isTable(entry)) {
-      table.open(entry);
-      long item = table.find(address, length);
+      long item = ItemTable.find(entry, ScoredItem.KEYS, address, length);
       if (item != 0) {
         score = ScoredItem.score(item);
       }

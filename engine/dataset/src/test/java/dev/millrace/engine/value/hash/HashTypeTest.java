@@ -347,6 +347,26 @@ class HashTypeTest {
   }
 
   @Test
+  void shouldRejectAListpackOnlyIfAFieldIsRepeated() throws IOException {
+    SplittableRandom random = new SplittableRandom(1);
+    for (int round = 0; round < 300; round++) {
+      String[] texts = new String[2 * random.nextInt(1, 40)];
+      Arrays.setAll(texts, _ -> (random.nextBoolean() ? "f" : "") + random.nextInt(150));
+      Map<String, String> model = new HashMap<>();
+      for (int i = 0; i < texts.length; i += 2) {
+        model.put(texts[i], texts[i + 1]);
+      }
+
+      RecordedValue value = RecordedValue.of(16, (Object) listpack(texts));
+      if (model.size() == texts.length / 2) {
+        assertThat(load(value)).isEqualTo(model);
+      } else {
+        refuse(value);
+      }
+    }
+  }
+
+  @Test
   void shouldLoadZipmapAndZiplistEncodings() throws IOException {
     byte[] zipmap = {2, 1, 'a', 1, 0, '1', 2, 'b', 'c', 0, 1, 'x', (byte) 0xff};
     assertThat(load(RecordedValue.of(9, (Object) zipmap))).isEqualTo(Map.of("a", "1", "bc", ""));

@@ -146,10 +146,14 @@ final class IntersectionCommands implements CommandGroup {
     found = 0;
     if (!sources.hasMissing()) {
       sources.sort(0, true);
-      long cursor = 0;
-      do {
-        cursor = sets.scan(sources.get(0), cursor, countCommon);
-      } while (cursor != 0 && isBelowLimit());
+      if (limit == 0) {
+        sets.forEach(sources.get(0), countCommon);
+      } else {
+        long cursor = 0;
+        do {
+          cursor = sets.scan(sources.get(0), cursor, countCommon);
+        } while (cursor != 0 && isBelowLimit());
+      }
     }
     call.reply().integer(found);
   }
