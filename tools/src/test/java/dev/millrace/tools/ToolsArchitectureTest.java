@@ -57,8 +57,9 @@ class ToolsArchitectureTest {
               "software\\.amazon\\..*\\.(Default(Credentials|AwsRegion)|ProfileCredentials|(Sts)?WebIdentityTokenFile|InstanceProfileRegion).*");
 
   /**
-   * Restricts ServerProcess to the demo. Its static initializer adds a shutdown hook, which fails
-   * if the class is first used after SIGTERM.
+   * Only the demo may use ServerProcess. That class registers a shutdown hook when it is first
+   * used, and the JVM refuses new hooks after SIGTERM. A tool that first used the class while
+   * shutting down would therefore fail.
    */
   @ArchTest
   static final ArchRule ONLY_THE_DEMO_USES_SERVER_PROCESS =

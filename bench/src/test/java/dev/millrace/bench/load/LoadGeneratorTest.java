@@ -103,7 +103,8 @@ class LoadGeneratorTest {
         NativeLoad load = mix(generator, server)) {
       client.call("CLIENT PAUSE 1500");
 
-      // 2,000 requests are due in the first second, but the three paused clients can send only 192.
+      // Schedule 2,000 requests within one second. While the server is paused, the three clients
+      // can send only 192 of them. The rest are sent late, and that delay must count as latency.
       Run run = load.runAtRate(1000 * MILLISECOND, 2000, 1);
 
       double endMicros = run.nanos() / 1e3;

@@ -90,8 +90,8 @@ class LoadTest {
   void shouldDrawKeysFromAZipfDistribution() {
     int[] drawn = draw(KeyDraw.zipf(1000, new SplittableRandom(SEED)), 1000);
     Arrays.sort(drawn);
-    // The most frequent of 1000 keys has probability 1 / sum(n^-0.99) = 0.13. The second has about
-    // half that probability.
+    // With 1000 keys, the most frequent key has probability 1 / sum(n^-0.99) = 0.13, so expect
+    // about 13,000 of the 100,000 draws. The next key is drawn about half as often.
     assertThat(drawn[999]).as("seed %d", SEED).isBetween(12_000, 14_500);
     assertThat(drawn[998]).as("seed %d", SEED).isBetween(5_800, 7_500);
   }

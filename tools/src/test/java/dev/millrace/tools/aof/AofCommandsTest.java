@@ -405,8 +405,9 @@ class AofCommandsTest {
 
   @Test
   void truncateShouldRespectTheAofLockFile() throws Exception {
-    // The scan for processes using the AOF skips this JVM. Only the lock file reveals this server,
-    // as if it ran in another container.
+    // The truncate command looks for other processes that have the AOF open. It misses this server,
+    // which runs in the same JVM, just as it would miss a server in another container. So it must
+    // detect the server by the lock file.
     try (LiveServer server = new LiveServer(data)) {
       CommandLineRun run = CommandLineRun.of("aof", "truncate", data, baseOffset());
       assertThat(run.status()).isEqualTo(1);

@@ -237,8 +237,9 @@ class BucketCommandsTest {
   }
 
   /**
-   * Uses a replica's AOF as an old backup. Earlier releases wrote backups in that format, with a
-   * ledger directory instead of index files.
+   * Earlier releases wrote backups in the same format as a server's AOF, with the metadata in
+   * {@code ledger/} instead of in index files. So this test uses a replica's AOF to stand in for
+   * such a backup.
    */
   @Test
   @Tag("long")

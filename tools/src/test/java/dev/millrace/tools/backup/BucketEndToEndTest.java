@@ -228,8 +228,8 @@ class BucketEndToEndTest {
   }
 
   /**
-   * The test resource was written by two runs of {@code backup --once} in a release without bucket
-   * support.
+   * The old backup is a test resource. It was created by running {@code backup --once} twice, using
+   * a release that did not support buckets yet.
    */
   @Test
   void shouldCopyAnOldBackupDirectoryIntoABucket() throws IOException {

@@ -19,10 +19,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests backup writers that compete for one bucket without taking the lease, during failovers and
- * pruning. Requests to the bucket may fail, lose their replies or arrive late. The test simulates a
- * crash after every change to the bucket. Every second that {@code backup status} then lists must
- * be restorable, and a new writer must be able to resume.
+ * Tests that a backup in a bucket stays restorable under faults. Backup writers compete for the
+ * bucket, without the lease that normally keeps all but one of them out. Meanwhile the master fails
+ * over and the backup is pruned. Requests to the bucket may fail, lose their replies or arrive
+ * late.
+ *
+ * <p>After every change to the bucket, the test simulates a crash. It then restores the backup to
+ * each point in time that {@code backup status} lists, and checks that a new writer can resume.
  */
 class BucketFaultsTest {
   private static final int SECONDS = 45;
@@ -92,7 +95,8 @@ class BucketFaultsTest {
       case 5 -> master.forgetStream();
       default -> {}
     }
-    // A new master always writes, so that its first offset timestamp differs from the old master's.
+    // After a failover or restart (events 0 to 4), write at least once. This makes the first
+    // TimeMark of the new master differ from that of the old master.
     master.tick(random.nextInt(event < 5 ? 1 : 0, 4));
   }
 

@@ -205,8 +205,9 @@ class BucketRestoreTest {
     assertThat(made.resolve("appendonlydir/base-0.rdb")).hasBinaryContent(dataset);
     assertThat(made.resolve("appendonlydir/stream-" + "0".repeat(20) + ".aof"))
         .hasBinaryContent(large);
-    // Expect one request per part, which reads only the index if the part was already downloaded.
-    // The corrupt part, "base 2", needs a second request.
+    // Expect one request for each part of a file. If the part was already downloaded, that request
+    // fetches only the part's index. The local copy of "base 2" is corrupt, so that part needs a
+    // second request.
     assertThat(read.stream().filter(name -> name.contains(" ")))
         .containsExactlyInAnyOrder("base 0", "base 1", "base 2", "base 2", "stream 0", "stream 1");
   }

@@ -29,8 +29,11 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
 /**
- * Tests point-in-time restores of two shards to moments during a slot migration, without a server.
- * Most imported writes are not labelled as migration writes, as in backups of earlier releases.
+ * Tests restoring a two-shard backup to a time when a slot was being migrated. The tests write the
+ * backup files directly, without a server.
+ *
+ * <p>Earlier releases did not label the writes that a migration makes. Most tests imitate their
+ * backups, and omit those labels.
  */
 class ClusterRestoreTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
@@ -112,8 +115,8 @@ class ClusterRestoreTest {
   }
 
   /**
-   * Restores to the given second. Returns the keys of the migrating slot as "key@shard", naming the
-   * shard that each came from.
+   * Restores the backup to the given second, and returns the restored keys of the migrating slot.
+   * For example, "a@source" means that key a came from the backup of the source shard.
    */
   private List<String> keysAt(int second) {
     CommandLineRun run = restore(second, "--dry-run");

@@ -14,8 +14,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a backup timestamps the writes that it missed during a failover. The times come from
- * the {@link TimeMark}s of the promoted replica, but only some of those are reliable.
+ * Tests how a backup assigns times to the writes that it missed during a failover. The backup uses
+ * the {@link TimeMark}s of the promoted replica, which record when that replica received each
+ * write. The backup ignores such times after a gap, because the replica may have been disconnected
+ * and received the writes late.
  */
 class MasterClockTest {
   private static final TimeMark LAST_OF_OLD_MASTER = new TimeMark(100, 31_500, MASTER);

@@ -61,8 +61,9 @@ class OverlappingBranchesTest {
       throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
-      // The new backup history must start after the old history's last timestamp. Earlier
-      // timestamps from the restored master would mislead a restore once the old history is pruned.
+      // The old history ends at second 6, so the new history must take only later timestamps from
+      // the master. The master's earlier timestamps do not reflect the writes that it lost. Once
+      // the old history is pruned, they would make a restore return the wrong data.
       assertThat(backup.target.lastKnown(master.offset(), true)).isEqualTo(markAt(6));
       master.skip(3);
       master.tick(0);

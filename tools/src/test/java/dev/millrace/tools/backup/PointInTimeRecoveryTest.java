@@ -65,8 +65,8 @@ class PointInTimeRecoveryTest {
           running.awaitCaughtUp();
         }
         if (next == null) {
-          // The backup is stopped, so it fetches these writes and their timestamps only after the
-          // master restarts.
+          // Write while no backup is running. The next backup run must fetch these writes and their
+          // timestamps from the restarted master.
           write(master, epoch == EPOCHS - 1 ? 0 : 2);
         }
         master.close();

@@ -363,8 +363,9 @@ class ReshardedClusterTest {
     write();
     awaitModelIn(copy);
 
-    // Move slots in both directions while the consumer is down. For at least one slot, it will then
-    // read the target shard before the source shard.
+    // Move slots in both directions while the consumer is down. Whichever shard the restarted
+    // consumer reads first, it sees some slot arrive there before it sees that slot leave the other
+    // shard.
     consumer.destroyForcibly().waitFor();
     write();
     importSlot(second, first, "b");

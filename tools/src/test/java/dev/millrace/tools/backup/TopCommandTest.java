@@ -253,7 +253,10 @@ class TopCommandTest {
     assertThat(top("--to", at(1)).getLong("writes")).isEqualTo(1);
   }
 
-  /** Writes a server AOF with one segment per command and no ledger metadata. */
+  /**
+   * Writes an AOF directory with one segment per command. Omits the {@code ledger/} directory, in
+   * which a server stores checksums and timestamps.
+   */
   private Path writeAof(String... commands) throws IOException {
     Path directory = Files.createDirectory(root.resolve("appendonlydir"));
     List<String> manifest = new ArrayList<>();

@@ -198,9 +198,10 @@ class Cluster extends Deployment {
   }
 
   /**
-   * Imports a slot atomically, and runs {@code halfway} in mid-import. The target's replica is
-   * suspended meanwhile, so that the import cannot finish. The target is suspended too, so that its
-   * copy of the slot falls behind.
+   * Runs an atomic slot import, and calls {@code halfway} after the keys are copied but before the
+   * slot changes owner. To hold the import at that point, this method suspends the target's
+   * replica. It also suspends the target during the call, so that the target falls behind the
+   * writes on the source.
    */
   final void importSlot(int slot, Shard shard, Runnable halfway) throws Exception {
     Server target = shard.master();

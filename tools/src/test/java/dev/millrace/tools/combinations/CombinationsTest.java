@@ -17,8 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests combinations of features and operations on real processes. Select seeds with {@code
- * -Dmillrace.seeds=7}, {@code 31-60} or {@code 2,5}. The directory of a failed run is kept.
+ * Tests combinations of features and operations on real processes. Each seed determines one {@link
+ * Plan}. To select seeds, set {@code -Dmillrace.seeds} to a number ({@code 7}), a range ({@code
+ * 31-60}) or a list ({@code 2,5}). If a run fails, its directory is kept.
  */
 @Tag("server")
 @Tag("long")

@@ -156,8 +156,8 @@ final class Consumer implements AutoCloseable {
   }
 
   /**
-   * Checks that slot migration writes never appear as client writes. A consumer would otherwise
-   * lose keys or process a write twice.
+   * Checks that the change stream never presents the writes of a slot migration as client writes.
+   * If it did, a consumer would treat migrated keys as deleted, or process the same write twice.
    */
   synchronized void assertSawEachClientWriteAtMostOnceAndNoOther() {
     List<String> writes =

@@ -100,7 +100,10 @@ abstract class Deployment {
    */
   void changeMonitorsPassword() throws Exception {}
 
-  /** The servers that clients and the backup contact first to discover the masters. */
+  /**
+   * Returns the seed servers. Clients and the backup process ask these servers where the masters
+   * are.
+   */
   List<Server> entryPoints() {
     return monitors.isEmpty() || site.plan.kind().isCluster() ? nodes() : monitors;
   }

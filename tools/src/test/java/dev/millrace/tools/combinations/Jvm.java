@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Starts programs of the current build with little CPU time, using only the C1 compiler and AOT
- * caches. The caches are reused until the classes change.
+ * Starts programs from the current build. To save CPU time, each JVM uses only the C1 compiler and
+ * loads its classes from an AOT cache. The caches are reused until the classes change.
  */
 final class Jvm implements Release {
   /** Host names that the started programs resolve to 127.0.0.1. */

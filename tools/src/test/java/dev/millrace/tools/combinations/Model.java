@@ -27,16 +27,18 @@ final class Model {
   static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * How far a write's server timestamp may precede the time the client sent it. The server uses the
-   * start time of its executor loop iteration, which can be earlier on a busy machine.
+   * The tolerance for write timestamps. The server stamps a write with the time at which the
+   * current iteration of its executor loop began. On a busy machine, that can be up to this long
+   * before the client sent the write.
    */
   static final long ROUND_MILLIS_MAX = 200;
 
   record Write(int number, String node, long sentMillis, long acknowledgedMillis) {}
 
   /**
-   * A permitted loss of writes. After {@code failedMillis}, the writes that the node acknowledged
-   * between {@code fromMillis} and {@code toMillis} may be missing.
+   * Allows a failed node to lose the writes that it acknowledged between {@code fromMillis} and
+   * {@code toMillis}. The node failed at {@code failedMillis}, so a dataset from before that time
+   * must still contain those writes.
    */
   record Loss(String node, long failedMillis, long fromMillis, long toMillis) {
     boolean excuses(Write write, long atMillis) {

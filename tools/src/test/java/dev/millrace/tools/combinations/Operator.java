@@ -78,8 +78,8 @@ final class Operator {
     if (operation == Operation.RESTORE_VOLUME && !node.hasSnapshot()) {
       snapshotVolumes();
     }
-    // After the waits below, all writes acknowledged before this time are on the replicas and in
-    // the backup.
+    // Note the time, and then wait for the backup and the replicas to catch up. They will then have
+    // every write that was acknowledged before this time.
     long safeMillis = System.currentTimeMillis();
     workload.awaitBackup();
     if (operation == Operation.RESTART_NODE) {
@@ -92,8 +92,8 @@ final class Operator {
     bringUp(operation, shard, node, wasMaster);
     deployment.awaitReady();
     if (wasMaster) {
-      // The backup may have started a new history, which is restorable only once its base snapshot
-      // is complete.
+      // Wait for the backup again. It may have had to start over with a new base snapshot, and
+      // newer writes cannot be restored until that snapshot is complete.
       workload.awaitBackup();
       story.skipRestores();
       if (mayLoseWrites(operation, shard.master() != node)) {
@@ -111,16 +111,17 @@ final class Operator {
     return switch (kind) {
       case VOTERS, CLUSTER_WITH_VOTERS -> false;
       case SINGLE -> operation == Operation.LOSE_VOLUME || operation == Operation.RESTORE_VOLUME;
-      // Even a clean restart can lose writes: a master that returns during an election accepts
-      // writes until it learns that it was replaced.
+      // Even a clean restart can lose writes if a replica was promoted meanwhile. The old master
+      // may come back during the election and accept writes. It discards them when it learns that
+      // it was replaced.
       case SENTINEL, CLUSTER -> operation != Operation.RESTART_NODE || wasReplaced;
     };
   }
 
   private void bringUp(Operation operation, Shard shard, Server node, boolean wasMaster)
       throws Exception {
-    // Wait for the failover in this case, because Sentinels do not detect a master that restarts
-    // with older data.
+    // Sentinels do not detect that a master has restarted with older data. So when we restore a
+    // master's volume, we keep the master down until the failover is complete.
     boolean mustWait = kind == Kind.SENTINEL && operation == Operation.RESTORE_VOLUME;
     if ((random.nextInt(3) == 0 || mustWait) && wasMaster && kind != Kind.SINGLE) {
       story.add("  which stays down until it has a successor");

@@ -24,8 +24,9 @@ record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operati
   private static final int CANDIDATES = 60;
 
   /**
-   * Generates the seed's plan, preferring {@link #pairs} that lower seeds do not cover. Purely
-   * random plans would need hundreds of seeds for pairwise coverage.
+   * Returns the plan for a seed. Generates several random candidates, and picks the one with the
+   * most {@link #pairs} that the plans of lower seeds have not covered. Purely random plans would
+   * need hundreds of seeds to cover all pairs.
    */
   static Plan of(long seed) {
     Set<Set<Enum<?>>> covered = new HashSet<>();

@@ -22,14 +22,17 @@ final class Story {
   }
 
   /**
-   * Makes later random restore checks skip all times up to now. The manual does not guarantee a
-   * restore to a time when a master was down.
+   * Prevents {@link #drawSecond} from picking any time up to now. Call this after a master was
+   * down, because the manual does not guarantee that a backup can be restored to such a time.
    */
   void skipRestores() {
     restorableFromSecond = Instant.now().getEpochSecond() + 1;
   }
 
-  /** Selects a random second for a restore check, between the previous call and now. */
+  /**
+   * Picks a random second between the previous call and now. The test later restores the backup to
+   * that second and checks the data.
+   */
   void drawSecond(SplittableRandom random) {
     long now = Instant.now().getEpochSecond();
     secondsToRestore.add(

@@ -83,8 +83,9 @@ final class Voters {
   }
 
   /**
-   * Runs a command, retrying on TRYAGAIN. A retry may return another error, because the first
-   * attempt may have taken effect.
+   * Runs a command, and retries while the reply is TRYAGAIN. An attempt may take effect despite
+   * that reply, and the retry then fails with another error. So the reply must be OK only if there
+   * was no retry.
    */
   private static void untilDecided(Server node, Object... command) {
     List<String> replies = new ArrayList<>();

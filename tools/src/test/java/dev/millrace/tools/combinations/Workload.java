@@ -20,8 +20,8 @@ import java.util.TreeMap;
  */
 final class Workload implements AutoCloseable {
   /**
-   * One hash tag per writer. The tags cover every shard, including the slot of the change stream's
-   * key.
+   * One hash tag per writer, chosen so that every shard receives writes. The first tag hashes to
+   * the same slot as the key of the change stream.
    */
   static final List<String> TAGS = List.of(Consumer.STREAM, "a", "b", "c");
 

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Writer implements AutoCloseable {
   /**
-   * The number of keys per writer. Most are written only once, so a master that restarts empty
-   * never regains even half of them.
+   * The number of keys per writer. Most keys are written only once, at the start. So if a master
+   * restarts empty, later writes recreate fewer than half of its keys.
    */
   static final int KEYS = 24;
 

@@ -12,7 +12,8 @@ final class KeptServers {
   private KeptServers() {}
 
   /**
-   * Passes the servers' JVM options to the demos in a flags file, as the launcher does.
+   * Writes the JVM options of test servers to a flags file, and tells the demos to start their
+   * servers with that file. The launcher script passes its options in the same way.
    *
    * @param directory the directory for the flags file
    */

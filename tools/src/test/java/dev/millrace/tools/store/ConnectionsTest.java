@@ -80,8 +80,9 @@ class ConnectionsTest {
               + source);
       assertThat(status(List.of(container))).contains("Add --instance-metadata");
     }
-    // Use defaults mode "auto" without a region. That would make the AWS SDK's own AssumeRole and
-    // web identity providers call the metadata service.
+    // Set defaults_mode to "auto", and configure no region. With these settings, the AWS SDK's
+    // built-in AssumeRole and web identity providers would call the metadata service. Ours must
+    // not.
     config(
         "[default]\ndefaults_mode = auto\nrole_arn = r\nsource_profile = default\naws_access_key_id = a\naws_secret_access_key = b");
     status(List.of());

@@ -61,8 +61,8 @@ public final class FakeS3 implements AutoCloseable {
   private volatile Function<Request, @Nullable Reply> script = _ -> null;
 
   /**
-   * The quote added around {@code If-Match} values, to simulate a store that accepts only unquoted
-   * ETags.
+   * The text that the server adds on both sides of each {@code If-Match} value. It is normally
+   * empty. Setting it to a quotation mark simulates a store that accepts only unquoted ETags.
    */
   private volatile String quote = "";
 

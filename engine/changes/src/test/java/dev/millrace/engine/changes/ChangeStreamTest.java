@@ -165,7 +165,8 @@ class ChangeStreamTest {
       await().until(() -> client.text("INFO", "replication").contains("link_status:up"));
       master.client().text("SET", "b", 2);
       await().until(() -> client.text("XREVRANGE", KEY, "+", "-", "COUNT", 1).contains("b"));
-      // Start a new segment, in which the master sends no SELECT.
+      // Make the replica start a new AOF segment. The master does not repeat its SELECT, so the new
+      // segment does not say which database is selected.
       client.text("BGREWRITEAOF");
       await().until(() -> client.text("INFO", "persistence").contains("rewrite_in_progress:0"));
       master.client().text("SET", "c", 3);

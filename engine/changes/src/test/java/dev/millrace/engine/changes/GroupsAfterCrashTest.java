@@ -25,8 +25,8 @@ class GroupsAfterCrashTest {
       RespClient client = server.client();
       client.text("XGROUP", "CREATE", KEY, "g", 0);
       client.text("EVAL", "for i = 1, ARGV[1] do redis.call('SET', 'k', i) end", 0, CHANGES);
-      // Read so many entries that not all deliveries are written to the consumer group journal at
-      // once.
+      // The server records each delivered entry in the consumer group journal. Read so many entries
+      // that it cannot record them all at once.
       List<String> ids = read(client, CHANGES - 10);
       List<Object> most = new ArrayList<>(List.of("XACK", KEY, "g"));
       most.addAll(ids.subList(3, ids.size()));
@@ -52,7 +52,8 @@ class GroupsAfterCrashTest {
       }
       node.rewrite();
       node.server.stop();
-      // Load slowly, so that retention, which runs once a second, runs during startup.
+      // AOF retention runs once a second. Slow down loading so that retention runs before the
+      // startup has finished.
       node.server.restart("--aof-retention-size", "0", "--key-load-delay", "150000");
       assertThat(node.readGroup(">", 100)).hasSize(20);
     }

@@ -90,7 +90,8 @@ class HotKeysDifferentialTest {
         .wire((Object[]) line.strip().split(" ", -1))
         .replace("\r\n", " ")
         .replaceAll("(-[um]s |cpu-time):\\d+", "$1")
-        // Redis omits a key whose commands took less than a microsecond.
+        // Ignore whether key b is listed by CPU time. Redis leaves a key out of that list if its
+        // commands took less than a microsecond.
         .replaceAll("(by-cpu-time-us) (\\*0|\\*2 \\$1 b :\\d+)", "$1");
   }
 }

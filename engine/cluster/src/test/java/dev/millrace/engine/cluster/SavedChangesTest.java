@@ -29,7 +29,8 @@ class SavedChangesTest {
       assertThat(addSlot(server.client(), 7)).isEqualTo("*2\r\n+OK\r\n+PONG\r\n");
       assertThat(Files.readString(file)).contains("connected 7\n");
 
-      // Suspend the node, so that it cannot recreate nodes.conf before a directory takes that name.
+      // Make the next save fail by replacing nodes.conf with a directory. Suspend the node
+      // meanwhile, so that it cannot recreate the file.
       Signals.freeze(server.processId());
       Files.delete(file);
       Files.createDirectories(file.resolve("obstacle"));

@@ -35,7 +35,10 @@ class LocksTest {
     return Redisson.create(config);
   }
 
-  /** Uses ordinary Sentinel clients, which treat the voter as a Sentinel. */
+  /**
+   * The clients run in Sentinel mode. They find the leader by querying the voter as if it were a
+   * Sentinel.
+   */
   @Test
   void locksShouldSurviveAFailover() throws Exception {
     try (LiveGroup group = new LiveGroup(2)) {

@@ -244,8 +244,8 @@ class VotersTest {
       soon(() -> assertThat(lead(voters.get(0), 3, "a")).contains(NO_MAJORITY));
       // Even a no-op, such as removing a non-member, requires a quorum.
       soon(() -> assertThat(change(voters.get(0), "REMOVE", fourth)).contains(NO_MAJORITY));
-      // This ADD fails after the new voter has received the voter list. The retry below must still
-      // succeed.
+      // This ADD fails because there is no quorum, but the new voter has already received the voter
+      // list by then. That must not prevent the second ADD below from succeeding.
       soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).contains(NO_MAJORITY));
       voters.get(1).restart();
       voters.get(2).restart();

@@ -78,8 +78,8 @@ class JsonClientsTest {
         assertThat(lettuce.jsonMerge("k", JsonPath.ROOT_PATH, "{\"name\":null}")).isEqualTo("OK");
         assertThat(lettuce.jsonArrappend("k", tags, "1", "2")).containsExactly(3L);
         assertThat(lettuce.jsonToggle("k", JsonPath.of("$.on"))).containsExactly(0L);
-        // Use a legacy path. With a JSONPath the RESP2 reply is a JSON array as text, which Lettuce
-        // cannot parse.
+        // Use the legacy path ".n" instead of the JSONPath "$.n". For a JSONPath, the RESP2 reply
+        // is a string that contains a JSON array, and Lettuce cannot parse it.
         assertThat(lettuce.jsonNumincrby("k", JsonPath.of(".n"), 2))
             .map(Number::longValue)
             .containsExactly(3L);

@@ -110,8 +110,8 @@ class RdbReadAheadTest {
   void shouldDecompressAStringThatSpansTwoChunks() throws IOException {
     Rdb rdb = new Rdb(10).octets(0).string(PADDING);
     int offset = rdb.bytes().length;
-    // Build an LZF string by hand. The length byte (30) that string() writes doubles as the LZF
-    // opcode for a 31-byte literal.
+    // Build an LZF-compressed string by hand. string() writes the length byte 30 and then 30 x's.
+    // LZF reads that byte as "31 literal bytes follow", so the 'y' completes the literal.
     byte[] file = rdb.octets(0xc3, 34, 35).string("x".repeat(30)).octets('y', 0x40, 0).end(true);
     try (RdbChunkSource source =
             new RdbChunkSource(new Pieces(file, offset + 25, null), true, KeyHashing.PLAIN);

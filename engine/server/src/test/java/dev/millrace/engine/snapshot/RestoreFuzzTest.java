@@ -232,8 +232,8 @@ class RestoreFuzzTest {
         byte[] body = Arrays.copyOf(dump, dump.length - 10);
         corpus.add(body);
         if (body[0] == STREAM) {
-          // Also add the payload with the newer RDB type byte. For a stream without consumer
-          // groups, the remaining bytes are the same.
+          // Later Redis versions use another RDB type byte for streams, so add a copy with that
+          // byte. The two formats are otherwise identical if the stream has no consumer groups.
           byte[] later = body.clone();
           later[0] = STREAM_OF_LATER_VERSIONS;
           corpus.add(later);

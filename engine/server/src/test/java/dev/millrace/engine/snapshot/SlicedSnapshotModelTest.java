@@ -47,7 +47,10 @@ class SlicedSnapshotModelTest {
   private static final long COPIED_BYTES_MAX = 1000;
   private static final int ROUNDS = 4;
 
-  /** Options with buffer limits so low that even chunks of ordinary entries spill to disk. */
+  /**
+   * Snapshot options with very low buffer limits. With these, the snapshot spills even ordinary
+   * entries to disk.
+   */
   private static final Options TIGHT = new Options(true, true, CHUNK, 4L * CHUNK);
 
   @TempDir Path directory;
@@ -181,8 +184,10 @@ class SlicedSnapshotModelTest {
     private final Compaction compaction;
 
     /**
-     * Pass {@code beyondRedis70 = false} if Redis 7.0 must load the snapshot. That version has no
-     * hash field expiry, and it uses the real clock instead of the test's.
+     * Creates an empty dataset and its workload.
+     *
+     * @param beyondRedis70 must be false if Redis 7.0 will load the snapshot. That server does not
+     *     support hash field expiry, and it uses the real clock instead of the test's clock.
      */
     Run(long seed, boolean beyondRedis70) throws ConfigException {
       assertThat(Memory.CHECKED).isTrue();

@@ -7,8 +7,8 @@ import java.util.SplittableRandom;
 /** Generates random writes to a few values of every type, covering every kind of mutation. */
 final class SlicedValueCommands {
   /**
-   * Key prefixes, one letter per type: string, list, hash, hash with expiring fields, set, sorted
-   * set, stream.
+   * The first letter of a key tells its type: v = string, l = list, h = hash, e = hash with
+   * expiring fields, s = set, z = sorted set, x = stream.
    */
   static final String KINDS = "vlheszx";
 
@@ -20,7 +20,12 @@ final class SlicedValueCommands {
   private final boolean expiresFields;
   private long lastId;
 
-  /** With {@code expiresFields}, the resulting dataset cannot be loaded by Redis 7.0. */
+  /**
+   * Creates a command generator.
+   *
+   * @param expiresFields whether commands may set a TTL on hash fields. Redis 7.0 cannot load such
+   *     a dataset.
+   */
   SlicedValueCommands(SplittableRandom random, boolean expiresFields) {
     this.random = random;
     this.expiresFields = expiresFields;

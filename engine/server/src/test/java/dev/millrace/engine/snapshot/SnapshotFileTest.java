@@ -154,8 +154,8 @@ class SnapshotFileTest {
     Set<List<Boolean>> stages = new LinkedHashSet<>();
     int keys = 60 * CHUNK / value.length;
     for (int i = 0; i < keys; i++) {
-      // The snapshot thread may free a chunk between these reads, until SlowStore blocks that
-      // thread. Ignore such samples.
+      // Record the stage only if the number of bytes in flight did not change while we read the
+      // three flags. Until SlowStore blocks it, the snapshot thread can free a chunk at any time.
       long inFlight = channel.inFlightBytes();
       List<Boolean> stage = List.of(!channel.hasRoom(), channel.isCrowded(), channel.isCongested());
       if (inFlight == channel.inFlightBytes()) {

@@ -96,7 +96,8 @@ class LoadingAtStartTest {
       }
       assertThat(client.wire("DEBUG", "RELOAD", "NOSAVE")).contains("is being loaded");
       assertThat(client.text("CONFIG", "SET", "maxmemory", "1")).isEqualTo("OK");
-      // appendonly is rejected even when combined with a directive that is allowed while loading.
+      // While the server is loading, CONFIG SET may change maxmemory but not appendonly. A command
+      // that sets both is rejected as a whole.
       assertThat(client.wire("CONFIG", "SET", "maxmemory", "2", "appendonly", "no"))
           .startsWith("-LOADING");
       assertThat(client.text("CONFIG", "GET", "maxmemory")).contains("1");

@@ -192,8 +192,8 @@ class RedisLogTest {
     if (refusal == null) {
       try (RealRedis redis = RealRedis.startIn(copy, with(arguments, DEBUG));
           InProcessServer server = InProcessServer.start(directory, arguments)) {
-        // Truncation may lose the DEL of an expired key. Wait for both servers to expire that key
-        // themselves.
+        // The truncated AOF may lack the DEL of an expired key. Each server then has to expire that
+        // key itself, so wait until the digests match.
         await().untilAsserted(() -> assertThat(server.digest()).isEqualTo(redis.digest()));
         assertThat(contents(aside("appendonlydir"))).isEqualTo(damaged);
       }

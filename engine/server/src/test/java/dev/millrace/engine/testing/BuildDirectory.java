@@ -2,7 +2,10 @@ package dev.millrace.engine.testing;
 
 import java.nio.file.Path;
 
-/** The build directory of the module under test. Builds without checks use a separate directory. */
+/**
+ * The Maven build directory of the module under test. It is normally {@code target}, but a build
+ * with {@code -Dunchecked} uses a separate directory.
+ */
 public final class BuildDirectory {
   /** The build directory, relative to the module's root. */
   public static final Path PATH = Path.of(System.getProperty("millrace.build.directory", "target"));

@@ -75,7 +75,8 @@ public final class Conversation implements AutoCloseable {
   }
 
   private static void awaitClients(Peer peer, long before) {
-    // CLIENT LIST also lists the connection that runs it, hence <= rather than <.
+    // Wait until one client is gone. CLIENT LIST also counts the connection that runs it, so the
+    // list then has as many lines as there were clients before.
     for (int i = 0; i < 10_000; i++) {
       if (peer.client().text("CLIENT", "LIST").split("\n").length <= before) {
         return;

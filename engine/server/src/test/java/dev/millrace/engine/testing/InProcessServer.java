@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InProcessServer implements Peer, AutoCloseable {
   /**
-   * Test servers emulate Debian's Redis version, which most tests compare against. Tests of newer
-   * behaviour pass their own {@code --redis-version}.
+   * Makes test servers emulate Redis 7.0, because most tests compare against Debian's redis-server,
+   * which has that version. Tests of newer behaviour pass their own {@code --redis-version}.
    */
   static final List<String> AS_DEBIAN_REDIS = List.of("--redis-version", "7.0");
 

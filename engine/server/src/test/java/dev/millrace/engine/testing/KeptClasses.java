@@ -57,8 +57,8 @@ final class KeptClasses {
     try {
       Optional<Path> jar = jarOfThisModule();
       boolean packaged = jar.isPresent() || !Files.isDirectory(SERVER_CLASSES);
-      // Use the AOT cache only if the classes under test come from this build. Otherwise they have
-      // no jar.
+      // The AOT cache holds only classes from jars. Use it only if the classes under test come from
+      // this build, because classes that were compiled elsewhere have no jar.
       if (packaged && path.contains(CLASSES.toString())) {
         return aotOptions(ofJars(path, jar), program, main);
       }
@@ -148,7 +148,8 @@ final class KeptClasses {
     }
 
     /**
-     * Returns the JVM options. The class path must start with the cached jars; others may follow.
+     * Returns the JVM options that use this cache. The jars that the cache was built from come
+     * first on the class path, as the JVM requires. The given jars follow.
      */
     List<String> before(List<String> jars) throws IOException {
       Set<String> all = new LinkedHashSet<>(jars());
@@ -168,8 +169,8 @@ final class KeptClasses {
       Path fresh = file(".new");
       List<String> command = new ArrayList<>(program);
       command.add("-XX:AOTCacheOutput=" + fresh);
-      // Record no method profiles, as in ./millrace. They would keep the JIT compiler busy at
-      // startup.
+      // Leave method profiles out of the cache, because they would keep the JIT compiler busy at
+      // startup. The ./millrace launcher does the same.
       command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTRecordTraining"));
       command.addAll(List.of("-cp", String.join(File.pathSeparator, jars), main));
       command.addAll(List.of("--port", Integer.toString(port), "--dir", directory.toString()));

@@ -154,7 +154,7 @@ public final class SlowLink implements AutoCloseable {
         Thread.ofPlatform().daemon().start(() -> forward(client, server, false));
         Thread.ofPlatform().daemon().start(() -> forward(server, client, true));
       } catch (IOException e) {
-        // The listener was closed, or the server is down: the client sees its connection closed.
+        // The listener was closed, or the server is down. Disconnect all clients.
         cut();
       }
     }

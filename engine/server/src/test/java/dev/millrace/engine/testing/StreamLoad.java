@@ -114,7 +114,8 @@ public final class StreamLoad {
           for (Object each : pending) {
             List<?> parts = (List<?>) each;
             Object id = parts.get(0);
-            // For a deleted entry compare only the ID, because its XNACK is not propagated to stock
+            // If the pending entry was deleted from the stream, compare only its ID. Its other
+            // fields may differ, because an XNACK of a deleted entry is not propagated to stock
             // replicas.
             boolean deleted = List.of().equals(client.call("XRANGE", key, id, id));
             contents.add(

@@ -83,7 +83,8 @@ class CiphersTest {
         """
             .strip()
             .split("\\s+");
-    // Some builds of OpenSSL leave out finite-field Diffie-Hellman.
+    // Do not compare the DHE (finite-field Diffie-Hellman) ciphers, because some OpenSSL builds
+    // lack them.
     List<String> compared =
         Cipher.ALL.stream().map(Cipher::name).filter(name -> !name.startsWith("TLS_DHE")).toList();
     String openssl = Program.require("openssl").toString();

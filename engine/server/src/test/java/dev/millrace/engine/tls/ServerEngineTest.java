@@ -398,7 +398,8 @@ class ServerEngineTest {
   }
 
   private static boolean boringSslServesAStorm(Tls tls) {
-    // release() returns true only for BoringSSL engines, because only they hold native memory.
+    // Use release() to tell the engines apart. It returns true only for a BoringSSL engine, because
+    // a JDK engine has no native memory to release.
     return ReferenceCountUtil.release(tls.stormEngine());
   }
 

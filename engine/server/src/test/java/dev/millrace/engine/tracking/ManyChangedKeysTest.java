@@ -16,7 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("server")
 class ManyChangedKeysTest {
-  /** The key length. Two such keys exceed the heap limit for buffered key names. */
+  /**
+   * The length of each key name. The server limits the heap that it uses to buffer the names of
+   * changed keys, and two names of this length exceed that limit.
+   */
   private static final int KEY_BYTES = (int) (Runtime.getRuntime().maxMemory() / 32) + 1;
 
   private static final String ALL_KEYS = RespClient.render(Arrays.asList("invalidate", null));

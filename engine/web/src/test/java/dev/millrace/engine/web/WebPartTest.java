@@ -121,8 +121,9 @@ class WebPartTest {
     Path times = server.directory().resolve("appendonlydir/ledger/times");
     int markBytes = 24;
     await().until(() -> times.toFile().length() >= 2L * markBytes);
-    // Keep only the first timestamp record. This mimics an ongoing burst of writes, whose end is
-    // not recorded yet.
+    // Truncate the timestamp file to its first record, so that the latest write has no timestamp.
+    // The file also looks like this during a burst of writes, before the end of the burst is
+    // recorded.
     Files.write(times, Arrays.copyOf(Files.readAllBytes(times), markBytes));
     long second = System.currentTimeMillis() / 1000;
 

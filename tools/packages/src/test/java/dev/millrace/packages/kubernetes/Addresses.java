@@ -5,8 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Assigns pod IP addresses. A replaced pod never gets its previous address, and usually gets one
- * that another pod has just released: the worst case for peers with stale DNS entries. Thread-safe.
+ * Assigns IP addresses to pods. A recreated pod never gets its previous address. It usually gets an
+ * address that another pod has just released. This is the worst case for peers with stale DNS
+ * entries, because they then reach the wrong pod.
+ *
+ * <p>Thread-safe.
  */
 final class Addresses {
   static final String PREFIX = "10.244.0.";

@@ -46,7 +46,12 @@ final class ApiObjects {
     return requireNonNull(stores.get(kind)).list().stream().map(kind::cast).toList();
   }
 
-  /** Finds the named object in the same Kubernetes namespace as {@code user}. */
+  /**
+   * Finds a Kubernetes object by name.
+   *
+   * @param user the object that refers to it, such as a pod; only the namespace of that object is
+   *     searched
+   */
   <T> Optional<T> find(Class<T> kind, HasMetadata user, String name) {
     String key = user.getMetadata().getNamespace() + "/" + name;
     return Optional.ofNullable(requireNonNull(stores.get(kind)).getByKey(key)).map(kind::cast);

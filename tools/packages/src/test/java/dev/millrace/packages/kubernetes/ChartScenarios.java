@@ -119,15 +119,15 @@ abstract class ChartScenarios {
     }
     useImageOf(EarlierRelease.FIRST_WITH_CHART);
     useBackup("s3://backups/upgraded");
-    // The old chart ignores global.storageClass. The upgrade must not apply it either, because
-    // volume claim templates are immutable.
+    // Set global.storageClass, which the old chart ignores. The new chart must also ignore it
+    // during the upgrade, because Kubernetes forbids changes to volume claim templates.
     release.set("global.storageClass", "other").apply(EarlierRelease.FIRST_WITH_CHART.chart());
     survives(() -> {
       awaitBackup();
       assertThatThrownBy(() -> release.tryUpgrade("nameOverride=other"))
           .hasMessageContaining("would start on empty volumes");
-      // Expect the old chart's proxies to be killed, because they wait for their clients beyond the
-      // grace period.
+      // The proxies of the old chart wait for their clients to disconnect, even beyond the
+      // termination grace period. The upgrade may therefore kill them, which is not a failure.
       List<String> expected =
           release.pods("proxy").stream()
               .map(pod -> pod.getMetadata().getName() + "/haproxy outlived its grace period")
@@ -235,16 +235,16 @@ abstract class ChartScenarios {
   }
 
   /**
-   * Runs mode-specific scenarios while a backup is active. In that state, a pod with an empty
-   * volume might restore from the backup.
+   * Lets a subclass run its own scenarios while a backup is active. This case needs its own tests,
+   * because a pod that starts with an empty volume might then restore from the backup.
    */
   abstract void whileBackedUp() throws Exception;
 
   /** Waits until the bucket has every write that has been acknowledged so far. */
   private void awaitBackup() throws Exception {
     Pod backup = release.pods("backup").getFirst();
-    // Wait for the backup to become active. Until then, the lag metric only counts the time since
-    // process start.
+    // Wait for the backup to become active before reading its lag. Until then, the lag metric only
+    // shows how long the process has been running.
     cluster
         .supervisor()
         .await("the backup runs", () -> Release.metric(backup, "millrace_backup_active") == 1);

@@ -6,7 +6,8 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 /**
- * Runs a real etcd, API server and controller manager, which terminate with the Linux namespace.
+ * Runs the real Kubernetes control plane: etcd, the API server and the controller manager. These
+ * processes end when the test's Linux namespace is destroyed.
  */
 final class ControlPlane {
   /**

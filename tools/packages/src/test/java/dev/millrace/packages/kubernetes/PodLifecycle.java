@@ -139,8 +139,8 @@ final class PodLifecycle {
     try {
       volumes.update();
     } catch (ApiObjects.Missing _) {
-      // A Secret or ConfigMap is missing. Running containers keep their files, and a starting
-      // container reports the error.
+      // A Secret or ConfigMap is missing, which needs no handling at this point. Running containers
+      // keep their old files. A container that is starting reports the error itself.
     }
     List<ContainerLifecycle> next =
         initContainers.stream().filter(init -> !init.hasSucceeded()).limit(1).toList();
@@ -167,7 +167,7 @@ final class PodLifecycle {
   }
 
   private void remove() {
-    // The UID precondition protects a newer pod with the same name.
+    // Delete the pod only if its UID matches, because a newer pod may already have the same name.
     String options =
         "{\"gracePeriodSeconds\": 0, \"preconditions\": {\"uid\": \"%s\"}}"
             .formatted(pod.getMetadata().getUid());

@@ -106,8 +106,8 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   /**
-   * Deletes the volume of node 0. That node normally restores the backup into an empty volume, but
-   * here it must sync from the leader.
+   * Deletes the volume of node 0, which is the node that restores the backup if it starts with an
+   * empty volume. The other nodes are still running, so node 0 must sync from the leader instead.
    */
   @Override
   void whileBackedUp() throws Exception {

@@ -89,7 +89,7 @@ class RestartsTest {
                     "--enable-debug-command",
                     "local"));
     try (TwoMasters cluster = new TwoMasters(starter, starter)) {
-      // Without an AOF, the restart leads to a full sync.
+      // If the replica has no AOF, it needs a full sync after the restart below.
       LiveServer replica =
           (LiveServer)
               cluster.replica(

@@ -95,7 +95,8 @@ class InSyncTest {
     host.pass(1);
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
 
-    // The follower's earlier ACK does not renew the lease. Only a reply to this new request does.
+    // Requesting a new ACK is not enough to renew the lease, although the follower sent an ACK
+    // earlier. The follower must reply to this request.
     requestAck();
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
     acknowledge(host.end);

@@ -46,8 +46,9 @@ final class LeaderChanges {
   }
 
   /**
-   * Checks that a slow follower remains an in-sync replica while min-replicas-to-write needs it.
-   * Once removed, it must rejoin when needed for a majority.
+   * Checks that the leader keeps a slow follower in the in-sync replicas as long as {@code
+   * min-replicas-to-write} requires it. The scenario then lowers that setting, so the slow follower
+   * is removed. When the fast follower dies, the slow one must rejoin to restore a majority.
    */
   Simulation needSlowFollower() {
     world.voters.isReliable = true;
@@ -126,8 +127,9 @@ final class LeaderChanges {
   }
 
   /**
-   * Restarts the only electable node with older data. The other two nodes have priority 0 and equal
-   * offsets. Some node must still become the leader.
+   * Restarts the leader with older data. Both followers are now ahead of it, at the same offset,
+   * but they have priority 0 and would normally not be elected. One of the three nodes must still
+   * become the leader.
    */
   Simulation restartBehindUnelectableNodes() {
     world.voters.isReliable = true;

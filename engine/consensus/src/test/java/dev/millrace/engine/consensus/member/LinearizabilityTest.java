@@ -50,7 +50,10 @@ class LinearizabilityTest {
     assertThat(Linearizability.holds(List.of(read(1, 2, "a"), write(3, 4, "a")))).isFalse();
   }
 
-  /** Valid random histories are accepted, and rejected once an impossible read is added. */
+  /**
+   * Generates random linearizable histories, which the checker must accept. Then adds a read of a
+   * value that was never written, after which the checker must reject the history.
+   */
   @Test
   void shouldClassifyRandomHistoriesCorrectly() {
     for (int seed = 0; seed < 200; seed++) {

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class MemberSimulationTest {
   /**
-   * The number of simulations in the fast and long tests together, which inject about 1,000
-   * failures. Override with {@code -Dconsensus.simulations=…}.
+   * The total number of simulations, which is split between the fast test and the long test. The
+   * default injects about 1,000 failures in all. Override with {@code -Dconsensus.simulations=…}.
    */
   private static final int SIMULATIONS = Integer.getInteger("consensus.simulations", 170);
 

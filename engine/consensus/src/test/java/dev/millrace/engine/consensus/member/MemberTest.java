@@ -88,7 +88,8 @@ class MemberTest {
   }
 
   /**
-   * Simulates the leader confirming this node's data, followed by a loss of the replication link.
+   * Lets the node connect to the leader, which confirms that the node's data is valid. Then breaks
+   * the replication link.
    */
   private void confirm(Member member) {
     host.verdict = Verdict.OK;
@@ -358,7 +359,9 @@ class MemberTest {
   }
 
   /**
-   * The node must wait because it may have granted the leader a lease, possibly before restarting.
+   * Each ACK grants the leader a lease: the follower promises not to replace the leader for some
+   * time. The node must wait for that lease to expire, even if it has restarted since it sent the
+   * ACK.
    */
   @Test
   void shouldNotReplaceTheLeaderBeforeTheLeaseExpires() {
@@ -399,8 +402,8 @@ class MemberTest {
   }
 
   /**
-   * Following a stale leader would discard acknowledged writes: those that this node acknowledged
-   * to clients, or to a newer leader.
+   * A lagging voter still reports the previous leader. If the node followed that leader, it could
+   * discard writes that it has already acknowledged, either to clients or to a newer leader.
    */
   @Test
   void shouldNotFollowAStaleLeaderAfterARestart() {

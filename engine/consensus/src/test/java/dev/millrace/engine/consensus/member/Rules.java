@@ -8,10 +8,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of {@link Member} that a simulation can disable, each with a scenario that fails
- * without the rule. Two fallbacks are disabled along with the rule under test, because they would
- * mask many failures: the commit offset recorded by the voters, and a restarted node's wait for the
- * other nodes' offsets.
+ * The rules of {@link Member} that a simulation can disable. Each rule has a scenario that must
+ * fail when the rule is disabled.
+ *
+ * <p>Two fallbacks would mask many of those failures, so they are disabled together with the rule
+ * under test. First, the voters record the commit offset and elect no node that is behind it.
+ * Second, a restarted node waits for the other nodes to report their offsets before it leads.
  */
 enum Rules {
   /** All rules are enabled. */
@@ -49,7 +51,11 @@ enum Rules {
     this.situation = situation;
   }
 
-  /** Runs this rule's scenario. The argument {@code without} names the rule to disable. */
+  /**
+   * Runs the scenario that belongs to this rule.
+   *
+   * @param without the rule to disable, or {@link #ALL} to keep every rule enabled
+   */
   Simulation run(long seed, Rules without) {
     return situation.apply(new Simulation(seed, without));
   }
@@ -156,8 +162,10 @@ enum Rules {
 
       @Override
       long confirmed(Follower follower) {
-        // Also ignore fsyncs when a rule for joining the in-sync replicas is disabled. Otherwise a
-        // slow follower could never join, which would hide the missing rule.
+        // These cases count a write as confirmed before the follower has fsynced it. The last two
+        // disable a check on followers that join the in-sync replicas. If they still required the
+        // fsync, a follower with a slow disk could never join, and the scenario would pass even
+        // without that check.
         return switch (Rules.this) {
           case A_LEASE_NEEDS_AN_FSYNC,
               WAITED_FOR_BEFORE_IT_IS_A_MEMBER,

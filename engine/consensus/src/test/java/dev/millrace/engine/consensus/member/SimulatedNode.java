@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * uses the production code for the reply gate and for sending and tracking ACKs.
  */
 final class SimulatedNode extends SimulatedProcess implements PlainHost {
-  /** The commit offset source of a stopped node: it never commits, so no reply is sent. */
+  /** Used while the node is down. It commits nothing, so clients get no replies. */
   private static final CommitOffset.Source DOWN =
       new CommitOffset.Source() {
         @Override
@@ -43,7 +43,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   /** Extra latency added to each fsync. */
   long fsyncNanos;
 
-  /** Whether the node receives no replication data and no voter replies. Other traffic flows. */
+  /** If true, replication data and voter replies do not reach this node. Other traffic does. */
   boolean isStreamStuck;
 
   private final int number;

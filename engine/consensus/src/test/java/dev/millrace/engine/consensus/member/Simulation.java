@@ -31,8 +31,8 @@ final class Simulation {
   int copiesWanted;
 
   /**
-   * The index of a node to which clients send only reads, or -1 for none. Writes waiting for a
-   * commit on that node could hide a stale read.
+   * The index of a node to which clients send only reads, or -1 for none. Clients avoid writing to
+   * that node because a write that is waiting for its commit could hide a stale read.
    */
   int onlyReadAt = -1;
 
@@ -80,8 +80,8 @@ final class Simulation {
     restartAll();
     time.passNanos(12_000 * MILLI);
     if (nodes.stream().noneMatch(SimulatedNode::leads)) {
-      // Allow more time: a restarted node is still waiting for an in-sync replica that lost its
-      // disk.
+      // There is no leader yet, because a restarted node is waiting to hear from an in-sync replica
+      // that lost its disk. Let that wait time out.
       pass(20_000);
     }
     calm = true;
@@ -137,8 +137,9 @@ final class Simulation {
   }
 
   /**
-   * Advances time until there is a leader, for at most 10 s. That is shorter than a restarted node
-   * waits for absent in-sync replicas.
+   * Advances time until there is a leader, for at most 10 s. A restarted node waits longer than
+   * that for unreachable in-sync replicas, so an election that depends on that timeout comes too
+   * late.
    */
   void awaitLeader() {
     for (int i = 0; i < 10 && nodes.stream().noneMatch(SimulatedNode::leads); i++) {
@@ -246,8 +247,9 @@ final class Simulation {
   }
 
   /**
-   * Whether the in-sync set contains another node, so that this node may lose its disk. No group
-   * survives the loss of all in-sync disks.
+   * Returns whether the simulation may destroy this node's disk. That is allowed only if another
+   * node is in sync, because no group can recover after all its in-sync nodes have lost their
+   * disks.
    */
   private boolean isSpare(SimulatedNode node) {
     Group group = voters.register.find("main");
@@ -366,9 +368,9 @@ final class Simulation {
   }
 
   /**
-   * Whether the group serves clients again after the faults end. Also returns true if the last
-   * in-sync node lost its disk, because recovery is then impossible. That can happen to a leader
-   * just as it removes its last in-sync replica.
+   * Returns true if the group serves clients again after the faults end, or if recovery is
+   * impossible. Recovery is impossible if no in-sync node still has its disk. For example, the
+   * leader may lose its disk just as it removes its last in-sync replica.
    */
   boolean servesIfItCan() {
     Group group = voters.register.find("main");

@@ -50,7 +50,8 @@ final class Situations {
   }
 
   /**
-   * Two leaders fail in a row, and then a node that was partitioned throughout becomes the leader.
+   * Partitions one node, and kills the leader and then its successor. The partition then heals, and
+   * the remaining node becomes the leader.
    */
   Simulation loseLeadersInPairs() {
     world.think(8);
@@ -96,7 +97,8 @@ final class Situations {
   }
 
   /**
-   * A follower syncs with a restarted leader but has not fsynced the stream when the power fails.
+   * A follower with a slow disk syncs from a restarted leader. All nodes lose power before the
+   * follower has fsynced the data, and the follower is the first to restart.
    */
   Simulation admitSlowDisk() {
     world.begin();
@@ -117,8 +119,8 @@ final class Situations {
   }
 
   /**
-   * Sends TAKEOVER to a node that has just restarted and is behind, and later to an in-sync
-   * replica.
+   * Sends TAKEOVER to a node that has just restarted and lacks recent writes. Later sends another
+   * TAKEOVER to an in-sync replica.
    */
   Simulation takeOverWhileBehind() {
     world.begin();
@@ -132,7 +134,10 @@ final class Situations {
     return recover();
   }
 
-  /** After a power failure an unrelated master has the leader's address. */
+  /**
+   * All nodes lose power. When they restart, an empty master that does not belong to the group is
+   * running at the leader's address.
+   */
   Simulation reuseLeadersAddress() {
     world.begin();
     SimulatedNode leader = node(0);
@@ -164,7 +169,8 @@ final class Situations {
 
   /**
    * After a power cut, one node is restored from a very recent volume snapshot and starts before
-   * the others. The snapshot is ahead of the commit offset that the voters last recorded.
+   * the others. The voters cannot tell that this node lacks writes, because the commit offset that
+   * they last recorded is older than the snapshot.
    */
   Simulation restoreLastMoment() {
     startAloneOnRecentSnapshot();
@@ -174,8 +180,9 @@ final class Situations {
   }
 
   /**
-   * Like {@link #restoreLastMoment}, but the other nodes stay down until the restored node has
-   * stopped waiting for them.
+   * Like {@link #restoreLastMoment}, but the other nodes stay down longer. The restored node waits
+   * for them to report their offsets, times out, and may become the leader. When the others return,
+   * they must keep their newer writes.
    */
   Simulation restoreLastMomentAlone() {
     SimulatedNode restored = startAloneOnRecentSnapshot();
@@ -193,8 +200,8 @@ final class Situations {
   }
 
   /**
-   * The nodes shut down one by one, and the last is restored from a snapshot taken just before its
-   * shutdown.
+   * Shuts down both followers and then the leader. Then restores the leader from a volume snapshot
+   * that was taken just before its shutdown, and restarts all nodes.
    */
   Simulation restoreAfterPlannedStop() {
     world.voters.isReliable = true;
@@ -213,8 +220,8 @@ final class Situations {
 
   private SimulatedNode startAloneOnRecentSnapshot() {
     world.begin();
-    // Wait for a second in-sync node. Only such a node can reveal that a very recent snapshot lacks
-    // writes.
+    // Wait until at least two nodes are in sync. One node will be restored from a very recent
+    // snapshot, and only another in-sync node can reveal that the snapshot lacks writes.
     for (int i = 0; i < 100 && world.nodes().stream().filter(world::isMember).count() < 2; i++) {
       world.pass(100);
     }

@@ -39,8 +39,8 @@ final class FakeWorld implements World {
   String password = "";
 
   /**
-   * The last saved configuration. {@code diskFailure} makes saves fail, and {@code isDiskSlow}
-   * makes them wait for {@link #finishSaving}.
+   * The configuration that the Sentinel saved last. To make a save fail, set {@code diskFailure}.
+   * To delay a save until {@link #finishSaving}, set {@code isDiskSlow}.
    */
   List<List<String>> disk = List.of();
 

@@ -51,8 +51,8 @@ class LostDataTest {
   }
 
   /**
-   * Runs a failover, then restarts the former master with one key and the given INFO fields.
-   * Returns whether Sentinel makes that server a replica.
+   * Stops the master to trigger a failover. Then restarts it with a new replication ID, one key and
+   * the given INFO fields. Returns whether Sentinel turns the restarted server into a replica.
    */
   private boolean rejoinsAfterAFailover(long millisLater, String fields) {
     emptied.stop();

@@ -23,8 +23,11 @@ class RecognitionTest {
   }
 
   /**
-   * Replaces the replica with a master that has a different replication ID. {@code before} and
-   * {@code after} are extra INFO fields of the old and the new process.
+   * Lets Sentinel discover the replica, and then starts another process at the same address. The
+   * new process is a master with a different replication ID.
+   *
+   * @param before extra INFO fields of the old process
+   * @param after extra INFO fields of the new process
    */
   private void replace(String before, String after) {
     world.hosts.put("b.example", there.ip);

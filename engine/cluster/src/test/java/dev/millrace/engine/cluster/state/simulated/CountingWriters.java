@@ -7,18 +7,23 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Clients that increment one counter per slot, to detect lost writes. Replication is asynchronous,
- * so losing an increment is allowed in two cases: the master is replaced before replicating it, or
- * the master has replicas and is already marked as failed. All other increments are <em>safe</em>.
- * Each safe increment must return a unique value, greater than all earlier safe values.
+ * Simulated clients that detect lost writes by incrementing one counter per slot.
+ *
+ * <p>Replication is asynchronous, so an increment may be lost if the master is replaced before
+ * replicating it. It may also be lost if the master has replicas and is already marked as failed.
+ *
+ * <p>All other increments are called <em>safe</em> and must survive. To check this, each safe
+ * increment must return a unique value that is greater than all earlier safe values.
  */
 final class CountingWriters {
   private static final int COUNTERS = 8;
   private static final int SLOT_DISTANCE = 2048;
 
   /**
-   * An acknowledged increment. {@code replicas} is the master's replica count at the time. {@code
-   * floor} is the counter's highest fully replicated value at the time.
+   * An increment that a master has acknowledged.
+   *
+   * @param replicas how many replicas the master had at that time
+   * @param floor the highest value of this counter that was fully replicated at that time
    */
   private record Increment(
       SimulatedNode node, int counter, long value, long offset, long replicas, long floor) {}
@@ -67,8 +72,8 @@ final class CountingWriters {
   }
 
   /**
-   * Returns the master's actual replica count or the count that it knows of, whichever is larger.
-   * The master's view may be out of date.
+   * Returns the number of replicas of a master. The master's own list may be out of date, so this
+   * method also counts the nodes that actually follow it, and returns the larger number.
    */
   private long replicas(SimulatedNode master) {
     long following = network.nodes.stream().filter(node -> node.server.master() == master).count();

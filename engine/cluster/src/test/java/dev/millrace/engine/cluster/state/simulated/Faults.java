@@ -185,7 +185,7 @@ final class Faults {
     return new Fault("not heard by " + to, from, () -> network.mend(from, to));
   }
 
-  // Crashes at critical points
+  // Faults that crash a node at a critical point, such as right after a vote
 
   private Fault crashAtCriticalPoint(SimulatedNode node) {
     moment = Moment.values()[1 + random.nextInt(Moment.values().length - 1)];

@@ -10,7 +10,8 @@ import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.List;
 
 /**
- * Alters received packets to simulate an injected bug. Without such a bug, packets pass unchanged.
+ * Simulates an injected bug ({@link Mistake}) by altering the packets that a node receives. If no
+ * bug is injected, the packets pass unchanged.
  */
 final class Misunderstandings {
   private Misunderstandings() {}

@@ -30,7 +30,9 @@ final class Promises {
   private record Election(long epoch, Set<String> masters) {}
 
   /**
-   * The epochs in a node's nodes.conf. {@code own} is a master's config epoch, or 0 for a replica.
+   * The epochs saved in a node's nodes.conf.
+   *
+   * @param own the node's config epoch, or 0 if the node is a replica
    */
   private record Epochs(long current, long lastVote, long own) {
     static Epochs in(String file) {
@@ -166,13 +168,14 @@ final class Promises {
         masters.size());
     SimulatedNode other = elected.putIfAbsent(new Election(epoch, masters), who);
     Broken.unless(other == null, "%s and %s are elected in epoch %d", other, who, epoch);
-    // The new master is now a voter, and counts as having voted for itself in this epoch.
+    // As a master, the node may vote from now on, but not in the epoch in which it was elected.
+    // Record a vote for itself, so that any other vote in this epoch counts as a double vote.
     votes.put(new Ballot(who, epoch), who);
   }
 
   /**
-   * Checks that a manual failover lost no writes. Skipped if the master has failed, because the
-   * failover is then automatic.
+   * Checks that a manual failover lost no writes. Does nothing if the old master is marked as
+   * failed: the failover was then an automatic one, which may lose writes.
    */
   private void checkHandover(SimulatedNode who, String replaced) {
     Node known = who.cluster().nodes().find(replaced);

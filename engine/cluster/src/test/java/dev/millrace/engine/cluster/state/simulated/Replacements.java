@@ -267,8 +267,9 @@ final class Replacements {
   // Returning masters
 
   /**
-   * Two masters bump their config epochs to the same value. One is killed and replaced before it
-   * notices the collision, and later restarts.
+   * Two masters bump their config epochs to the same value. One of them is killed before it notices
+   * the collision, and its replica takes over. The killed master then restarts, which must not undo
+   * the new master's writes.
    */
   void returnIntoAnEpochCollision() {
     List<SimulatedNode> shard = shard();
@@ -309,8 +310,8 @@ final class Replacements {
   }
 
   /**
-   * Whether the node's fault message contains the text {@code remedy}. With {@code
-   * cluster-require-full-coverage}, the node must also report the cluster as down.
+   * Returns whether the node reports a fault and suggests {@code remedy} to the operator. If {@code
+   * cluster-require-full-coverage} is set, the node must also report the cluster as down.
    */
   private boolean reportsRemedy(SimulatedNode node, String remedy) {
     return node.cluster().fault().contains(remedy)

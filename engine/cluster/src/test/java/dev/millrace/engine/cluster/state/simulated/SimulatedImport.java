@@ -8,10 +8,12 @@ import java.util.BitSet;
 import java.util.function.Consumer;
 
 /**
- * Simulates one slot import, sending requests in the same order as the real server. A slot's only
- * data is a counter, which the source returns when it pauses writes. This class leaves all safety
- * checks to {@link Handoffs}: it tries to claim the slot even before the epochs are reserved or the
- * target's replicas have the data.
+ * Simulates one slot import, and sends its requests in the same order as the real server. The
+ * slot's only data is a counter. The source sends that counter to the target when it pauses writes.
+ *
+ * <p>This class deliberately has no safety checks. It tries to claim the slot even before the
+ * epochs are reserved, and before the target's replicas have the data. {@link Handoffs} must refuse
+ * those claims.
  */
 final class SimulatedImport {
   private static final int RESENT_AFTER_MILLIS = 200;
@@ -19,7 +21,7 @@ final class SimulatedImport {
   /** Importer bugs that can be injected to verify that the simulation detects them. */
   enum Shortcut {
     NONE,
-    /** The importer claims the slot with an epoch that the source has not seen. */
+    /** The importer does not tell the source which epoch it will use to claim the slot. */
     NO_FENCE,
     /**
      * The importer does not wait for its replicas: it reports that the imported data ends at offset
@@ -30,7 +32,7 @@ final class SimulatedImport {
     NO_PAUSE
   }
 
-  /** A node's process from one start to its exit. Connections do not outlive an incarnation. */
+  /** One run of a node's process, from start to exit. Its connections close when it ends. */
   private record Incarnation(SimulatedNode node, Cluster cluster) {
     boolean lasts() {
       return node.runs() && node.cluster() == cluster;

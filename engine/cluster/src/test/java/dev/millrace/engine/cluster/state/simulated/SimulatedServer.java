@@ -29,9 +29,9 @@ final class SimulatedServer implements Host {
   /**
    * The server's data.
    *
-   * @param dataset the ID of the last write
+   * @param dataset identifies the contents of the dataset by the ID of the last write applied to it
    * @param slots the slots that have keys; immutable
-   * @param counters the counter of each slot; immutable
+   * @param counters the counters that {@link CountingWriters} increments, by slot; immutable
    */
   record Data(int dataset, long offset, BitSet slots, Map<Integer, Long> counters) {
     static final Data NONE = new Data(0, 0, new BitSet(), Map.of());
@@ -304,7 +304,10 @@ final class SimulatedServer implements Host {
     write(slot, false);
   }
 
-  /** Nothing to do, because {@link #drop} deletes keys immediately. */
+  /**
+   * Does nothing. No keys are left over from a moved slot, because {@link #drop} deletes them
+   * immediately.
+   */
   @Override
   public void forgetCopies(int slot) {}
 

@@ -108,7 +108,9 @@ final class Simulation implements Observer {
     repairAndConverge();
   }
 
-  /** Several replicas run for election in the same epoch, and voters crash right after voting. */
+  /**
+   * Makes several replicas run for election in the same epoch. Masters crash right after they vote.
+   */
   private void loseVoters() {
     faults.disturbElections(20_000);
     for (int count = 2 + random.nextInt(4); count > 0; count--) {

@@ -5,7 +5,7 @@ enum Trouble {
   ANY,
   NONE,
 
-  /** Concurrent elections with crashing voters. */
+  /** Several elections run at once, and masters crash right after they vote. */
   ELECTIONS,
 
   /** A manual failover of a live master. */

@@ -23,8 +23,9 @@ final class User {
   private static final int MOST_SLOTS = 5;
 
   /**
-   * The delay before a removed node is added again. It exceeds the one-minute ban of CLUSTER FORGET
-   * by a margin, because a suspended node starts the ban late.
+   * How long the operator waits before adding a removed node again. CLUSTER FORGET bans the node's
+   * ID for one minute. The wait is longer than that, because a suspended node processes the command
+   * late, so its ban also ends late.
    */
   private static final int FORGOTTEN_MILLIS = 100_000;
 

@@ -123,7 +123,7 @@ final class Cluster {
   }
 
   /**
-   * Whether all Sentinels agree on the group's master, and that master is not the server {@code
+   * Returns whether all Sentinels report the same master, which must be a server other than {@code
    * lost}.
    */
   boolean doesWithout(Machine lost, Group group) {

@@ -6,7 +6,10 @@ import java.util.SplittableRandom;
 
 /** Injects and repairs faults. */
 final class Faults {
-  /** A pseudo-event: a Sentinel has sent its vote to a peer. */
+  /**
+   * The event that the simulation emits when a Sentinel has sent its vote to a peer. A real
+   * Sentinel has no such event.
+   */
   static final String VOTE_GIVEN = "vote given";
 
   private static final List<String> WORST_MOMENTS =
@@ -172,9 +175,7 @@ final class Faults {
     return new Fault("misled", server, () -> {});
   }
 
-  /**
-   * Kills a server whose writes the other servers have received. The server later restarts empty.
-   */
+  /** Kills a server and simulates the loss of its disk, so that it later restarts empty. */
   private Fault withoutData(SimulatedRedis who) {
     who.kill();
     return new Fault("killed, its disk lost", who, who::startWithoutData);

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Promises {
   /**
-   * How long a Sentinel's report that the master is down counts towards the quorum: five seconds,
-   * plus a margin for network delay.
+   * A Sentinel's report that the master is down counts towards the quorum for this long. The real
+   * limit is five seconds; the rest is a margin for network delay.
    */
   private static final long OPINION_MILLIS = 30_000;
 

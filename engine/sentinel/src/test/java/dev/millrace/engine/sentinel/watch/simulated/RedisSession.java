@@ -168,7 +168,10 @@ final class RedisSession extends Session {
     return new Reply.Number(write);
   }
 
-  /** Handles WAIT for one replica, with the deadline {@code end}. */
+  /**
+   * Handles WAIT. Replies once a replica has acknowledged this client's last write, or once the
+   * clock reaches {@code end}.
+   */
   private void await(long end) {
     if (!replication.isMaster()) {
       answer(new Reply.Failure("UNBLOCKED force unblock from blocking operation"));

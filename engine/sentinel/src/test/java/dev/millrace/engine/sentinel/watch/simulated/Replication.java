@@ -112,7 +112,10 @@ final class Replication {
     }
   }
 
-  /** Swaps roles with a caught-up replica, by following it with PSYNC FAILOVER. */
+  /**
+   * Swaps roles with a replica that has caught up. This server becomes the replica and sends PSYNC
+   * FAILOVER, which promotes the other server.
+   */
   void giveWayTo(String host, int port) {
     takesOver = true;
     follow(host, port);
@@ -228,8 +231,10 @@ final class Replication {
   }
 
   /**
-   * Adopts the master's replication ID and data. The previous ID stays valid up to offset {@code
-   * sameUpTo}. A negative offset discards the previous ID.
+   * Adopts the master's replication ID and data.
+   *
+   * @param sameUpTo the offset up to which replicas can still resync partially with the previous
+   *     ID, or a negative value to discard that ID
    */
   private void adopt(Reply.Items state, long sameUpTo) {
     if (!id.equals(text(state, 1))) {

@@ -171,8 +171,9 @@ final class Simulation implements SimulatedSentinel.Observer {
 
   /**
    * Simulates an operator who sends REPLICAOF to servers that the Sentinels no longer recognize.
-   * Redis gets a new replication ID when it loads its AOF, so a restarted Sentinel considers it
-   * unrelated.
+   * This is needed because Redis gets a new replication ID when it restarts from its AOF. A
+   * Sentinel that has also restarted then treats that server as unrelated, and does not reconfigure
+   * it.
    */
   private void adoptUnrecognized(Group group) {
     List<String> named =
