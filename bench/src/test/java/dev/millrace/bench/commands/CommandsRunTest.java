@@ -94,7 +94,7 @@ class CommandsRunTest {
   @Test
   @Tag("server")
   @Tag("long")
-  void shouldFailIfNoComparedServerSupportsACommand() {
+  void theBenchmarkShouldFailIfNoCompetitorSupportsACommand() {
     assertThat(run(SHORT + "--contenders millrace,redis8 --only DELIFEQ"))
         .isEqualTo(ExitCode.SOFTWARE);
     assertThat(progress.toString()).contains("unknown command 'DELIFEQ'");

@@ -72,7 +72,7 @@ class LatencyReportTest {
   }
 
   @Test
-  void shouldListOnlyTheCpuTimeOfAnIdleServer() {
+  void theRowForAnIdleServerShouldShowOnlyCpuTime() {
     assertThat(new LatencyTables(LINEUP, List.of(point("idle"))).markdown())
         .contains(
             "| idle | ours |  |  |  | 12.00 |\n",

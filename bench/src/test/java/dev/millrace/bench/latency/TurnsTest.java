@@ -105,7 +105,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldFailIfAnotherServerSavesInEveryAttempt() {
+  void shouldFailIfSnapshotsOnAnotherServerDisturbEveryMeasurement() {
     assertThatIOException()
         .isThrownBy(() ->
             turns.play(

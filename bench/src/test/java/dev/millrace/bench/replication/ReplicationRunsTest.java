@@ -144,7 +144,7 @@ class ReplicationRunsTest {
   }
 
   @Test
-  void slowVolumeShouldReportAMissingCCompiler() {
+  void theSlowVolumeBenchmarkShouldReportAMissingCompiler() {
     assertThat(failure(millrace(), "slow-volume --cc /no/such/cc"))
         .contains("a C compiler is required", "/no/such/cc");
   }
@@ -182,7 +182,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldMeasureASnapshotOfOneLargeValueOfEachType() {
+  void shouldMeasureSnapshotPausesCausedByLargeValues() {
     Map<String, Map<String, String>> table =
         run("snapshot --large-values --large-value-megabytes 3 --warm-seconds 0.1");
     // Skip Bloom filters, because the test server has no plugins.
@@ -252,7 +252,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldMeasureFollowerReadsAndWritesWithASlowFollower() {
+  void theFollowersBenchmarkShouldReportThroughputForEverySetup() {
     Map<String, Map<String, String>> table =
         run("followers --rounds 1 --seconds 0.3 --settle-seconds 0.3 --connections 5");
     assertThat(table).hasSize(6);

@@ -161,7 +161,7 @@ class ChartTest {
         "a-name-of-the-36-characters-that-fit",
         "the-longest-name-that-helm-allows-has-53-characters-a"
       })
-  void everyReleaseNameShouldGiveValidNames(String release) throws Exception {
+  void resourceNamesShouldBeValidForAnyHelmReleaseName(String release) throws Exception {
     String rendered = helm("mode=voters," + EVERYTHING, "template", release).outputOfSuccess();
 
     // A name may have at most 52 characters: Kubernetes appends 11 to a StatefulSet's name, and
@@ -172,7 +172,7 @@ class ChartTest {
   }
 
   @Test
-  void twoAliasesShouldShareNoNameAndNoSelector() throws Exception {
+  void includingTheChartTwiceShouldCreateDistinctNamesAndSelectors() throws Exception {
     String rendered = parent("nameOverride: cache", "fullnameOverride: jobs").outputOfSuccess();
 
     assertThat(all("\nkind: (.*\nmetadata:\n.*)", rendered)).doesNotHaveDuplicates();
@@ -239,7 +239,7 @@ class ChartTest {
   }
 
   @Test
-  void shouldPassTheDeploymentOptionToNewerBackupImages() throws Exception {
+  void theBackupShouldGetTheDeploymentOptionOnlyIfTheImageSupportsIt() throws Exception {
     String backup = "backup.url=s3://b/p";
     assertThat(render(backup)).contains("\"--deployment=shop/db-millrace\"");
     assertThat(render(backup + ",backup.deployment=eu/db")).contains("\"--deployment=eu/db\"");

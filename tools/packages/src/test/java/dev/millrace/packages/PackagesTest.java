@@ -130,7 +130,7 @@ class PackagesTest {
    * endpoint.
    */
   @Test
-  void archiveShouldConnectToS3() throws Exception {
+  void theBackupToolInTheTarArchiveShouldReachS3() throws Exception {
     run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
     HttpServer store =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -396,7 +396,7 @@ class PackagesTest {
   }
 
   @Test
-  void imageShouldServeWithoutCapabilities() throws Exception {
+  void imageShouldWorkWhenLinuxCapabilitiesAreDropped() throws Exception {
     String script =
         """
         docker-entrypoint.sh --port %1$d & await %1$d

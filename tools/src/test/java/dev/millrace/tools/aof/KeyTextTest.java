@@ -13,7 +13,7 @@ class KeyTextTest {
   private static final String ALPHABET = "\\\\\\xx0fnt\"\n\t \0\u00ff'";
 
   @Test
-  void shouldParseKeyNamesPrintedByHistoryAndRestore() {
+  void printedKeyNamesShouldParseBackToTheOriginalBytes() {
     SplittableRandom random = new SplittableRandom(5);
     for (int round = 0; round < 5000; round++) {
       StringBuilder text = new StringBuilder();

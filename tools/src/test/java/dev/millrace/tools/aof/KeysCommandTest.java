@@ -78,7 +78,7 @@ class KeysCommandTest {
   }
 
   @Test
-  void anEmptyKeyNameShouldBeQuotedOnlyInTables() {
+  void anEmptyKeyNameShouldGetExtraQuotesInTablesButNotInJson() {
     try (InProcessServer server = InProcessServer.start(data, "--appendonly", "yes")) {
       send(server.client(), "SET  v,SAVE");
       await()

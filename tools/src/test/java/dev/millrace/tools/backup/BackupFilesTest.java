@@ -129,7 +129,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldRestoreOnlyToTimesWithAKnownOffset() throws IOException {
+  void restoreShouldRejectATimeThatCannotBeMappedToAnOffset() throws IOException {
     write("SET a 1");
     mark(900);
     write("PING");

@@ -108,7 +108,7 @@ class BucketCommandsTest {
   }
 
   @Test
-  void theIfExistsOptionShouldIgnoreOnlyAMissingBackup() throws Exception {
+  void theIfExistsOptionShouldTolerateAMissingBackupButNotAnS3Outage() throws Exception {
     Path data = root.resolve("data");
     assertThat(run("restore", BUCKET, data).err()).contains("contains no backup");
     assertThat(succeed("restore", BUCKET, data, "--if-exists")).contains("nothing was restored");

@@ -56,7 +56,7 @@ class BucketFaultsTest {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("manySeeds")
-  void shouldStayRestorableWithManySeeds(long seed) throws IOException {
+  void shouldStayRestorableInMoreRandomRuns(long seed) throws IOException {
     run(seed);
   }
 

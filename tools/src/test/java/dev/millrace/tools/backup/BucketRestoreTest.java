@@ -266,7 +266,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldRequireTheSingleWriterOptionWithoutConditionalWrites() throws IOException {
+  void aStoreWithoutConditionalWritesShouldRequireTheSingleWriterOption() throws IOException {
     Path directory = directoryBackup();
     bucket.ignoringConditions();
 

@@ -79,7 +79,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldUploadOncePerIntervalWithoutListing() throws IOException {
+  void shouldUploadOncePerIntervalWithoutListingTheBucket() throws IOException {
     List<Call> calls = new ArrayList<>();
     client.before((call, _) -> calls.add(call));
     for (int second = 0; second < 120; second++) {
@@ -125,7 +125,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldFenceAReplacedWriterEvenAfterPruning() throws IOException {
+  void aReplacedWriterShouldStayFencedAfterItsObjectsArePruned() throws IOException {
     try (SteppedBackup second = new SteppedBackup(master, bucket, work, 2)) {
       follow(second, 3);
       second.takeBase();

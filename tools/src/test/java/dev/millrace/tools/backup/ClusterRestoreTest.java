@@ -266,7 +266,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldReportAShardWhoseBackupStartsAfterTheRestoreTime() throws IOException {
+  void restoreShouldReportAShardThatHadNoBackupAtTheRequestedTime() throws IOException {
     backUp();
     ShardList.write(
         root.resolve("backup"), List.of(new ShardList.Shard(target.name, 1, 0, Set.of("id"))));

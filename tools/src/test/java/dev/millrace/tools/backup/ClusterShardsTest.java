@@ -46,14 +46,14 @@ class ClusterShardsTest {
   }
 
   @Test
-  void aShardRemovedWithoutDrainingShouldCountAsLost() throws IOException {
+  void aRemovedShardShouldCountAsLostIfItStillOwnedSlots() throws IOException {
     ofTwoShards().update(List.of(master("b")), 2000);
 
     assertThat(lost()).containsExactly("shard-aaaaaaaa");
   }
 
   @Test
-  void anUnobservedShardDrainShouldNeedOperatorConfirmation() throws IOException {
+  void theOperatorShouldHaveToConfirmAShardDrainThatTheBackupMissed() throws IOException {
     ofTwoShards().update(List.of(replica("a", "b"), master("b")), 100_000);
     assertThat(lost()).containsExactly("shard-aaaaaaaa");
 

@@ -21,7 +21,7 @@ class MasterLookupTest {
   @TempDir Path root;
 
   @Test
-  void shouldWaitForAMasterUnlessItRunsOnce() throws Exception {
+  void onlyAContinuousBackupShouldWaitForAMasterToAppear() throws Exception {
     Path backup = root.resolve("backup");
     try (LiveServer node =
         new LiveServer(root, "--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0")) {

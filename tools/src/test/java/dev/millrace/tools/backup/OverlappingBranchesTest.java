@@ -57,7 +57,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void shouldUseTheOldHistoryBeforeAMasterRollback(boolean inBucket, boolean fullSync)
+  void restoringToATimeBeforeARollbackShouldUseTheOldHistory(boolean inBucket, boolean fullSync)
       throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
@@ -83,7 +83,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void shouldSwitchHistoriesAtTheNewMastersFirstWrite(boolean inBucket) throws IOException {
+  void restoreShouldUseTheNewHistoryFromItsFirstWriteOnwards(boolean inBucket) throws IOException {
     try (SteppedBackup backup = diverged(inBucket, false);
         BranchWriter writer = backup.target.append(master.id())) {
       master.tick(1);

@@ -131,7 +131,7 @@ class OwnershipTest {
   }
 
   @Test
-  void theOriginalServerShouldReclaimAnOldOwnerlessBackup() throws Exception {
+  void theOriginalServerShouldReclaimAnOldBackupThatRecordedNoOwner() throws Exception {
     Path fixture = Path.of("src/test/resources/backup-0.2.0");
     copy(fixture.resolve("server"), root.resolve("production"));
     copy(fixture.resolve(inBucket ? "bucket" : "directory"), inBucket ? null : Path.of(where()));

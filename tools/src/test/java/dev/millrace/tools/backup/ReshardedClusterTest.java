@@ -400,7 +400,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void shouldRestoreToPointsDuringSlotMigrations() throws Exception {
+  void pointInTimeRestoreShouldHandleHalfMigratedSlots() throws Exception {
     LiveServer replica = stalledReplicaOf(second);
     Path backup = root.resolve("backup");
     Map<Long, Map<String, String>> moments = new TreeMap<>();

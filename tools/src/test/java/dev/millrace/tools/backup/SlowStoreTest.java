@@ -81,7 +81,7 @@ class SlowStoreTest {
   }
 
   @Test
-  void shouldFallBackToDiskBasedSyncWhenRedisDisconnects() throws Exception {
+  void shouldRetryWithADiskBasedSyncIfRedisAbortsADisklessSync() throws Exception {
     int port = ServerProcess.freePort();
     ProcessBuilder redis =
         new ProcessBuilder(

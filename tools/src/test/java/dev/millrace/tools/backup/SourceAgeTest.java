@@ -17,7 +17,7 @@ class SourceAgeTest {
   }
 
   @Test
-  void shouldReportEachChangeInStalenessOnce() throws IOException {
+  void shouldLogOnceWhenTheSourceBecomesStaleAndOnceWhenItRecovers() throws IOException {
     age.note(new InfoText("role:master"));
     note(0, 700);
     assertThat(reported).isEmpty();
@@ -33,7 +33,7 @@ class SourceAgeTest {
   }
 
   @Test
-  void aStaleSourceOfUnknownAgeCountsAsVeryOld() throws IOException {
+  void shouldTreatStaleDataAsVeryOldIfItsAgeIsUnknown() throws IOException {
     note(1, -1);
 
     assertThat(age.staleMillis()).isGreaterThan(86_400_000);

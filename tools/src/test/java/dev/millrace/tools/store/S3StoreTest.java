@@ -44,7 +44,7 @@ class S3StoreTest extends ObjectStoreSpec {
   }
 
   @Test
-  void uploadsShouldUseContentMd5WithoutChunking() throws StoreException {
+  void uploadsShouldSendContentMd5AndAvoidChunkedEncoding() throws StoreException {
     store.put("a", bytes("abc"), Condition.NONE);
     store.get("a");
 

@@ -53,7 +53,7 @@ class SkippedFiltersTest {
   }
 
   @Test
-  void l5_aWriteToASkippedFilterShouldFailTheImport() throws IOException {
+  void l5_startupShouldFailIfTheAofWritesToASkippedFilter() throws IOException {
     writeAofWithUnknownFilter("*3\r\n$6\r\nBF.ADD\r\n$1\r\nf\r\n$1\r\nx\r\n");
     assertThatThrownBy(() -> InProcessServer.start(directory, SKIPPING).close())
         .hasStackTraceContaining("'BF.ADD'")

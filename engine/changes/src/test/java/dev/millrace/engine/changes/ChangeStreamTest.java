@@ -76,7 +76,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void aHalfCloseShouldCancelOnlyAReadThatBlocks() throws IOException {
+  void halfClosingTheSocketShouldCancelOnlyBlockingReads() throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       String requests = "XRANGE changes - +\r\nPING\r\nXREAD BLOCK 0 STREAMS changes $\r\nPING\r\n";
       socket.getOutputStream().write(Words.bytes(requests));

@@ -43,7 +43,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldReportTheResumeIdAfterADivergence() {
+  void shouldTellAReaderWhereToResumeAfterAFailoverLosesWrites() {
     replica.follow(master);
     diverge();
     List<Change> read = master.read("0", 10);
@@ -104,7 +104,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldMoveAGroupBackToTheDivergencePoint() {
+  void shouldRewindAConsumerGroupToTheDivergencePoint() {
     replica.follow(master);
     master.text("XGROUP", "CREATE", KEY, "g", "$");
     diverge();

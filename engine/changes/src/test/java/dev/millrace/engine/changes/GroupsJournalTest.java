@@ -36,12 +36,12 @@ class GroupsJournalTest {
   }
 
   @Test
-  void shouldContainOnlyRecordsSinceTheLastSave() throws IOException {
+  void shouldDiscardOlderRecordsWhenTheConsumerGroupsAreSaved() throws IOException {
     assertThat(read(SAVED)).containsExactly(List.of("state"), List.of("XACK", "", "1-1"));
   }
 
   @Test
-  void shouldIgnoreAJournalOfAnotherGroupsFile() throws IOException {
+  void shouldIgnoreAJournalThatDoesNotMatchTheSavedConsumerGroups() throws IOException {
     assertThat(read(Words.bytes("newer"))).isEmpty();
   }
 

@@ -19,7 +19,7 @@ class LargeChangesTest {
   private static final String LARGE = "x".repeat((int) Layout.BYTES_MAX + (1 << 20));
 
   @Test
-  void shouldAlwaysReturnTheChangeAfterAVeryLargeOne() {
+  void shouldNotSkipTheEntryThatFollowsAVeryLargeEntry() {
     try (Node node = new Node()) {
       node.text("SET", "large", LARGE);
       node.text("SET", "larger", LARGE + "x");
@@ -39,7 +39,7 @@ class LargeChangesTest {
   }
 
   @Test
-  void shouldNotReturnAChangeWhoseSegmentIsDeleted() {
+  void shouldNotReturnEntriesFromADeletedAofSegment() {
     try (Node node = new Node()) {
       node.text("SET", "pruned", 1);
       node.awaitShown();

@@ -242,7 +242,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldNotHideARedisStreamAtTheChangeStreamKey() {
+  void aRedisStreamNamedLikeTheChangeStreamShouldStayAccessible() {
     node.text("SELECT", 4);
     node.text("XADD", "orders", "1-1", "order", 17);
     node.text("RENAME", "orders", KEY);
@@ -271,7 +271,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldResumeAfterANewServerCrashes() {
+  void entryIdsShouldStayValidIfTheServerCrashesInItsFirstRun() {
     try (LiveServer server =
         LiveServer.start("--change-stream-key", KEY, "--appendfsync", "always")) {
       server.client().text("SET", "who", "Ada");
@@ -288,7 +288,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldAnswerReadersAtTheSamePriorityAsOtherClients() throws IOException {
+  void theChangeStreamThreadShouldHaveTheSamePriorityAsTheExecutor() throws IOException {
     node.text("SET", "who", "Ada");
     assertThat(node.read("0", 1)).hasSize(1);
 

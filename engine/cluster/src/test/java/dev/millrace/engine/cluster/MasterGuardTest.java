@@ -48,12 +48,12 @@ class MasterGuardTest {
   }
 
   @Test
-  void shouldFollowAMasterWhoseClientsHaveDeletedTheKeys() {
+  void shouldNotReportDataLossIfClientsDeletedAllKeys() {
     assertThat(compare(ours, 2_000, 0)).isEqualTo(Finding.INTACT);
   }
 
   @Test
-  void shouldNotCountLostPingsAsLostData() {
+  void shouldNotReportDataLossIfOnlyPingsAreMissing() {
     String ping = "*1\r\n$4\r\nPING\r\n";
 
     assertThat(StreamTail.isIdle(ping + ping)).isTrue();

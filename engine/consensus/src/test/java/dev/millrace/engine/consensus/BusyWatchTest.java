@@ -41,7 +41,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void shouldSendBusyNoticesUntilTheThreshold() {
+  void busyNoticesShouldStopOnceACommandExceedsTheBusyThreshold() {
     pass(10_000);
     tick();
     pass(10_000);
@@ -60,7 +60,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void shouldLimitBusyNoticesEvenWithAZeroThreshold() {
+  void busyNoticesShouldStopAfterFiveSecondsIfTheBusyThresholdIsZero() {
     thresholdMillis = 0;
     tick();
     pass(20_000);

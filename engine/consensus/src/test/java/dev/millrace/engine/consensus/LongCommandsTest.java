@@ -22,7 +22,7 @@ class LongCommandsTest {
       """;
 
   @Test
-  void shouldFailOverOnlyBeyondTheBusyThreshold() throws Exception {
+  void aSlowCommandShouldCauseAFailoverOnlyIfItExceedsTheBusyThreshold() throws Exception {
     try (LiveGroup group =
         new LiveGroup(2, "--busy-reply-threshold", "2500", "--min-replicas-to-write", "1")) {
       int leader = group.awaitLeader(1);

@@ -35,7 +35,7 @@ class ReplicaAbilitiesTest {
   }
 
   @Test
-  void shouldAssumeTheOldestReleaseForAnUnknownReplica() {
+  void shouldAssumeThatAnUnknownReplicaRunsTheOldestRelease() {
     abilities.update(Map.of("b:1", Profile.UNKNOWN));
     assertThat(abilities.refusal("set")).isNull();
     assertThat(abilities.refusal("json.set")).startsWith("NOREPLICAS");

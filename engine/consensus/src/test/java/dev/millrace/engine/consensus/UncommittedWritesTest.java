@@ -56,7 +56,7 @@ class UncommittedWritesTest {
   }
 
   @Test
-  void shouldHideUncommittedWritesOnCompressedExternalLinks() throws Exception {
+  void anExternalReplicaUsingCompressionShouldSeeOnlyCommittedWrites() throws Exception {
     try (LiveGroup group =
             new LiveGroup(3, "--repl-compression", "zstd", "--consensus-timeout", "9000");
         LiveServer other = LiveServer.start("--repl-compression", "zstd")) {

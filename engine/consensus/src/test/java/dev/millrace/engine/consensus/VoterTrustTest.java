@@ -12,7 +12,7 @@ class VoterTrustTest {
   private static final VoterIdentity THEIRS = new VoterIdentity("theirs", "g2", NAMES);
 
   @Test
-  void shouldTrustASingleVoterOnlyIfTheGroupIdMatches() {
+  void shouldTrustASingleVoterOnlyIfItReportsTheExpectedGroupId() {
     VoterTrust trust = new VoterTrust(NAMES, () -> "g1");
     assertThat(trust.isProven(OURS)).isTrue();
     assertThat(trust.isProven(THEIRS)).isFalse();
@@ -29,7 +29,7 @@ class VoterTrustTest {
   }
 
   @Test
-  void shouldDistinguishVotersWithoutIdsByTheirVoterLists() {
+  void shouldCompareVoterListsIfVotersHaveNoDeploymentId() {
     VoterTrust trust = new VoterTrust(NAMES, () -> "");
     VoterIdentity ours = new VoterIdentity("", "g1", NAMES);
     VoterIdentity theirs = new VoterIdentity("", "g2", Set.of("c:1", "d:1", "e:1"));
@@ -38,7 +38,7 @@ class VoterTrustTest {
   }
 
   @Test
-  void shouldDistinguishAWipedVoterFromAForeignOne() {
+  void shouldTrustAWipedVoterButNotAVoterOfAnotherDeployment() {
     VoterTrust trust = new VoterTrust(Set.of("alias:1"), () -> "g1");
     assertThat(trust.isProven(new VoterIdentity("ours", "g1", Set.of("a:1")))).isTrue();
     VoterIdentity refounded = new VoterIdentity("new", "", Set.of("a:1"));

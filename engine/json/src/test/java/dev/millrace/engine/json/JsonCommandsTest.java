@@ -15,7 +15,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldCreateOnlyTheRootOrTheLastPathSegment() {
+  void writesShouldNotCreateMissingParentObjects() {
     json.play(
         """
         SET k $.a 1 -> -ERR new objects must be created at the root
@@ -106,7 +106,7 @@ class JsonCommandsTest {
   }
 
   @Test
-  void shouldSupportOnlyRedis88FilterSyntax() {
+  void jsonPathFiltersShouldAcceptOnlyTheSyntaxOfRedis88() {
     json.play(
         """
         SET k $ [{"n":1,"s":"Ab","t":[1,2]},{"n":2.0,"s":"b\\n"},{"t":[2,1],"u":[2,1]}] -> +OK

@@ -55,7 +55,7 @@ class JsonDialectsTest {
           9007199254740993 | NUMMULTBY k $ 1 | 9007199254740993 | 9007199254740992
           9223372036854775807 | NUMINCRBY k $ 1 | 9223372036854775807 | 9.223372036854776e18
           """)
-  void l5_replicatedWritesShouldUseTheMastersDialect(
+  void l5_aReplicaShouldApplyWritesInTheJsonDialectOfItsMaster(
       String document, String command, String inRedis, String inValkey) {
     try (JsonRunner client = holding(document);
         JsonRunner valkey = holding(document).following(JsonDialect.VALKEY);
@@ -193,14 +193,14 @@ class JsonDialectsTest {
   }
 
   @Test
-  void redis80ShouldDeleteAnEmptiedRoot() {
+  void theRedis80DialectShouldDeleteADocumentThatBecomesEmpty() {
     try (JsonRunner json = holding("[1]").following(JsonDialect.REDIS_8_0)) {
       json.play("DEL k $[0] -> :1\nGET k -> nil");
     }
   }
 
   @Test
-  void theFphaOptionShouldKeepIntegersFromOlderMillrace() {
+  void theFphaOptionShouldNotConvertIntegersIfTheMasterIsAnOlderMillrace() {
     try (JsonRunner json = new JsonRunner()) {
       json.following(JsonDialect.MILLRACE)
           .play("SET k $ [70000] FPHA FP16 -> +OK\nGET k -> [70000]");
@@ -209,7 +209,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void l5_aReplicatedWriteWithoutEffectShouldFail() {
+  void l5_aReplicatedWriteShouldFailIfItChangesNothing() {
     try (JsonRunner json = holding("{}").following(JsonDialect.REDIS)) {
       for (String command : List.of("SET k $.a.b 1", "SET k $ 1 NX", "DEL other $.a")) {
         assertThat(run(json, command)).as(command).startsWith("-ERR");

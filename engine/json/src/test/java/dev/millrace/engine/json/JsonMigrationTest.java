@@ -102,7 +102,7 @@ class JsonMigrationTest {
   }
 
   @Test
-  void l5_aPartlyAppliedMsetShouldCauseAFullSync() {
+  void l5_aReplicaShouldRequestAFullSyncIfJsonMsetFailsHalfway() {
     try (ScriptedMaster master =
             ScriptedMaster.start(
                 withModule("other", 1, "JSON.SET k $ {};JSON.MSET k $.a 1 k $.a 2"),

@@ -49,7 +49,7 @@ class JsonModelTest {
 
   @Tag("long")
   @Test
-  void shouldAgreeWithTheModelWithMoreSeeds() {
+  void moreRandomRunsShouldMatchTheModel() {
     for (long seed = 3; seed < 60; seed++) {
       masterAndReplicaShouldMatchTheModel(seed);
     }

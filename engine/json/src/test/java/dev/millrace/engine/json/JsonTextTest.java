@@ -71,7 +71,7 @@ class JsonTextTest {
   }
 
   @Test
-  void shouldRoundOnlyArraysOfNumbersToAGivenPrecision() {
+  void theFphaOptionShouldRoundOnlyPurelyNumericArrays() {
     json.play(
         """
         SET k $ {"v":[0.123456789,1,3.3],"w":[0.123456789,"x"]} FPHA fp16 -> +OK

@@ -58,7 +58,7 @@ class LargeDocumentsTest {
 
   @ParameterizedTest
   @EnumSource(JsonDialect.class)
-  void shouldPropagateNamesWithSpecialCharactersCompactly(JsonDialect dialect) {
+  void specialCharactersInFieldNamesShouldNotInflateReplicationTraffic(JsonDialect dialect) {
     replica.following(dialect);
     streamBytes("JSON.SET", "k", "$", prices(1000, 0));
     for (String name : List.of("https://example.com/~a", "~", "~1", "a\\\"b", "\\\"é/")) {
@@ -82,7 +82,7 @@ class LargeDocumentsTest {
   }
 
   @Test
-  void l5_shouldPropagateTheParentForNonPortablePaths() {
+  void l5_shouldReplicateTheParentObjectIfAJsonPathHasNonPortableEscapes() {
     json.run("JSON.SET", "k", "$", "[" + prices(1000, 0) + "]");
     for (String name : List.of("a\\\\b", "a\\\\", "a\\n", "a\\u0001", "a'\\\"b")) {
       String path = "$[0][\"" + name + "\"]";

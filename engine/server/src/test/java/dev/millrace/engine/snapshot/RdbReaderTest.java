@@ -163,7 +163,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldNotPreallocateADeclaredLength() {
+  void shouldNotAllocateMemoryForAHugeLengthBeforeTheDataArrives() {
     long mapped = Pages.mappedBytes();
     byte[] promises = new Rdb(10).octets(0).string("k").octets(0x80, 0x70, 0, 0, 0, 'v').bytes();
     InputStream source =

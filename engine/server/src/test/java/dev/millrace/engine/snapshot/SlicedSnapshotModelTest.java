@@ -75,7 +75,7 @@ class SlicedSnapshotModelTest {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("moreSeeds")
-  void shouldSaveTheDatasetAsOfTheSnapshotPointWithMoreSeeds(long seed) throws Exception {
+  void moreRandomRunsShouldSaveTheDatasetAsOfTheSnapshotPoint(long seed) throws Exception {
     shouldSaveTheDatasetAsOfTheSnapshotPoint(seed);
   }
 

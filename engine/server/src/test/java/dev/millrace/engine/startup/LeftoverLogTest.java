@@ -97,7 +97,7 @@ class LeftoverLogTest {
   }
 
   @Test
-  void shouldNotPreferAnRdbSavedWhileTheAofWasActive() throws Exception {
+  void shouldKeepTheAofIfTheNewerRdbHasNoAdditionalWrites() throws Exception {
     Config config = configured();
     ReplicationId id;
     try (SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, config)) {

@@ -71,7 +71,7 @@ class StateFileWriterTest {
   }
 
   @Test
-  void shouldRetryAtOnceForACallerThatWaits() {
+  void aNewSaveRequestShouldRetryAFailedWriteImmediately() {
     save("first");
     writes.remove().accept("disk full");
     save("second");

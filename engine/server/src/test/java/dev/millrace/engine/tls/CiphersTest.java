@@ -68,7 +68,7 @@ class CiphersTest {
         "HIGH|AES",
         "DEFAULTS"
       })
-  void shouldRejectKeywordsThatOpenSslWouldIgnore(String expression) {
+  void shouldRejectUnknownKeywordsAlthoughOpenSslIgnoresThem(String expression) {
     assertThatThrownBy(() -> Ciphers.choose(ENABLED, expression, ""))
         .hasMessageMatching("tls-ciphers: (unknown cipher or keyword|syntax error at) '.*'");
   }

@@ -51,7 +51,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void shouldRejectANewSecretOnlyIfThePasswordDiffers() throws Exception {
+  void anUpgradeShouldAcceptAnotherSecretOnlyIfItHoldsTheSamePassword() throws Exception {
     survives(() -> {
       cluster.putSecret("same", Map.of("password", Release.PASSWORD));
       release.tryUpgrade("auth.existingSecret=same");

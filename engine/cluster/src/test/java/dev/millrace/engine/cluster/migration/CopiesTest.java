@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class CopiesTest {
   @Test
-  void eachMarkerKeyShouldHashToItsSlot() {
+  void eachMigrationMarkerKeyShouldHashToTheSlotThatItMarks() {
     for (int slot = 0; slot < SlotHashing.SLOTS; slot++) {
       String mark = new String(CopyMarks.name(slot), StandardCharsets.ISO_8859_1);
       assertThat(Side.slot(mark)).isEqualTo(slot);

@@ -20,13 +20,13 @@ class RetriesTest {
   }
 
   @Test
-  void shouldFailWhenTheCopyRestartsTooOften() {
+  void aSlotImportShouldFailAfterTooManyFullSyncs() {
     assertThat(retries.failure("why", Retries.COPIES_MAX, 0)).isNull();
     assertThat(retries.failure("why", Retries.COPIES_MAX + 1, 0)).endsWith("full syncs: why");
   }
 
   @Test
-  void shouldFailOnceTheLagStopsShrinking() {
+  void aSlotImportShouldFailIfItStopsCatchingUpWithTheSource() {
     long limit = Retries.STALLED_MILLIS_MAX;
     retries.lags(100, limit);
     retries.lags(200, 2 * limit - 1);

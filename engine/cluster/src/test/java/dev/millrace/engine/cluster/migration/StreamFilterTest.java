@@ -87,7 +87,7 @@ class StreamFilterTest {
   @ParameterizedTest
   @ValueSource(longs = {12, 13})
   @Tag("long")
-  void shouldApplyEachCommandExactlyOnceAcrossReconnectsWithMoreSeeds(long seed)
+  void moreRandomRunsShouldApplyEachCommandExactlyOnceAcrossReconnects(long seed)
       throws IOException {
     shouldApplyEachCommandExactlyOnceAcrossReconnects(seed);
   }

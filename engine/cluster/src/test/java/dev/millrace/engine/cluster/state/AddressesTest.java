@@ -37,7 +37,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldIgnoreTheStateInAPongFromTheWrongNode() {
+  void shouldIgnoreEpochsAndSlotsIfAPongHasAnUnexpectedNodeId() {
     assertThat(displaced.configEpoch()).isEqualTo(2);
     assertThat(member.known.currentEpoch).isEqualTo(3);
     assertThat(displaced.address()).isEqualTo(Address.UNKNOWN);
@@ -55,7 +55,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldSendFailWithoutAQuorumAfterATimeout() {
+  void shouldDeclareTheDisplacedNodeFailedIfNoQuorumFormsInTime() {
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     member.failures.displaced(displaced, 3 * Member.TIMEOUT_MILLIS);
 
@@ -63,7 +63,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldNotMarkTheDisplacedNodeFailedWhileInAMinority() {
+  void aMinorityPartitionShouldNotDeclareTheDisplacedNodeFailed() {
     member.failures.suspect(third);
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     member.failures.displaced(displaced, 3 * Member.TIMEOUT_MILLIS);

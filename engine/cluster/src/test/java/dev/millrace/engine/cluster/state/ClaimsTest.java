@@ -27,7 +27,7 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldReassignAnAbandonedSlotOnlyWhenClaimed() {
+  void anAbandonedSlotShouldKeepItsOwnerUntilAnotherNodeClaimsIt() {
     member.claims.heard(old, 5, Member.slots(2));
     assertThat(slots.owner(1)).isEqualTo(old);
     member.claims.heard(claimant, 4, Member.slots(1, 3));
@@ -69,7 +69,7 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldClaimOrImportEverySlotWithKeysAtStartup() {
+  void startupShouldMarkSlotsThatHaveLocalKeysAsOwnedOrImporting() {
     member.host.slotsWithKeys.set(1);
     member.host.slotsWithKeys.set(9);
     member.claims.compareWithKeys();

@@ -70,7 +70,7 @@ class HandoffsTest {
   }
 
   @Test
-  void shouldRecheckSlotOwnershipAfterTheSourceEpochRises() {
+  void theTargetShouldRecheckSlotOwnershipIfTheSourceBumpsItsEpoch() {
     long epoch = reserveEpochs();
     assertThat(claim()).isTrue();
     answer(third);
@@ -96,7 +96,7 @@ class HandoffsTest {
   }
 
   @Test
-  void anExpiredHandoffShouldNotOverrideANewerElection() {
+  void aHandoffTimeoutShouldNotBumpTheEpochAboveThatOfANewerElection() {
     handoffs.pause(1, Member.slots(0), 1_000);
     handoffs.reserve(1, 4, 1_000);
     member.known.heardOf(7);

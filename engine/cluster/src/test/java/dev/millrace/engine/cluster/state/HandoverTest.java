@@ -124,7 +124,7 @@ class HandoverTest {
   }
 
   @Test
-  void onlyTakeoverShouldPromoteAStuckReplica() {
+  void aStuckReplicaShouldRejectClusterFailoverExceptWithTakeover() {
     member.roles.follow(member.master("b", 1, 1));
     member.host.stuck = true;
     assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED))

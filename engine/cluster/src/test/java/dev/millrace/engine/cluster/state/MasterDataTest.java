@@ -47,7 +47,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldRollBackIfTheMasterWasPromotedAgain() {
+  void shouldAcceptOlderDataIfTheMasterWasReelected() {
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
 
     master.configEpoch = 8;
@@ -75,7 +75,7 @@ class MasterDataTest {
   }
 
   @Test
-  void clusterReplicateShouldAcceptAStaleMaster() {
+  void shouldAcceptAStaleMasterIfTheOperatorRunsClusterReplicate() {
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
 
     member.changes.replicate(master.id());
@@ -84,7 +84,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldNeitherRollBackNorTakeOverAfterDivergence() {
+  void shouldWaitForTheOperatorIfTheMasterHasDiverged() {
     requireNonNull(master.to()).answers++;
     assertThat(data.checked(master.id(), Finding.DIVERGED)).isTrue();
 
@@ -107,7 +107,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldReplaceAMasterRestoredToItsPrePromotionState() {
+  void shouldStartAFailoverIfARestoredMasterClaimsToBeAReplica() {
     member.answeredAsReplica(master, member.self, 1);
     pass(1_000);
     member.answeredAsReplica(master, member.self, 5);
@@ -132,7 +132,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldNotChangeShardsWhileHoldingOrphanedKeys() {
+  void shouldNotChangeShardsUntilAnotherMasterOwnsItsSlots() {
     member.host.slotsWithKeys.set(1);
     member.answeredAsReplica(master, voter, 6, 2);
     member.roles.lookAtMaster();
@@ -180,7 +180,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldAcceptTheMastersDemotionWithAHigherEpoch() {
+  void shouldAcceptThatTheMasterBecameAReplicaIfItsEpochIncreased() {
     member.answeredAsReplica(master, member.self, 7);
     pass(1_000);
     member.answeredAsReplica(master, member.self, 7);

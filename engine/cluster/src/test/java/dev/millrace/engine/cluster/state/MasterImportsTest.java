@@ -28,7 +28,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void shouldDropOnlyTheSlotsOfUnfinishedValkeyImports() {
+  void promotionShouldDropOnlySlotsThatAValkeyMasterWasStillImporting() {
     imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3 5 5");
     imports.heard("ESTABLISH SOURCE c NAME two SLOTSRANGE 4 4");
     imports.heard("FINISH STATE SUCCESS NAME two");
@@ -37,7 +37,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void shouldDropOnlyTheSlotsOfUnfinishedRedisImports() {
+  void promotionShouldDropOnlySlotsThatARedisMasterWasStillImporting() {
     imports.heard("CONF ASM-TASK one:c:b:import:none:4-4");
     imports.heard("CONF ASM-TASK one:c:b:import:completed:4-4");
     imports.heard("CONF ASM-TASK two:c:b:import:accumulate-buffer:2-3 5-5");
@@ -47,7 +47,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void promotionShouldKeepOwnedAndImportingSlots() {
+  void promotionShouldKeepSlotsThatTheShardOwnsOrImportsKeyByKey() {
     imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 1 3");
     member.known.openSlots.masterImports(2, source.id());
 
@@ -68,7 +68,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void shouldLoadUnfinishedImportsFromAFullSync() {
+  void aFullSyncShouldReplaceTheListOfUnfinishedSlotImports() {
     imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 2");
 
     imports.fullSynced(Map.of("slot-import:two", "3-4 6-6"));
@@ -79,7 +79,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void shouldForgetTheImportsOfAnEarlierMaster() {
+  void changingMastersShouldClearTheListOfUnfinishedSlotImports() {
     imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3");
     member.roles.follow(member.master("d", 7, 9));
 

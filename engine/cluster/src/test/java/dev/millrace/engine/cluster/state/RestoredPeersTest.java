@@ -22,12 +22,12 @@ class RestoredPeersTest {
   }
 
   @Test
-  void shouldDetectAMasterRestoredToBeforeItsPromotion() {
+  void shouldDetectThatARestoredMasterForgotItsPromotion() {
     assertThat(forgotten("c", 1, Member.slots(1, 2))).isEqualTo(2);
   }
 
   @Test
-  void shouldDetectAMasterRestoredToBeforeASlotImport() {
+  void shouldDetectThatARestoredMasterForgotAnImportedSlot() {
     assertThat(forgotten("", 4, Member.slots(1))).isOne();
   }
 

@@ -60,7 +60,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldVoteAgainstAHealthyMasterOnlyInAManualFailover() {
+  void shouldVoteToReplaceAHealthyMasterOnlyInAManualFailover() {
     master.set(NodeFlag.FAILED, false);
     requestVote(replica, 4);
     assertThat(voter.sentTo(replica)).isEmpty();

@@ -57,7 +57,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldRecordOffsetsOnlyOfEligibleCandidates() {
+  void shouldAcceptACandidateOnlyIfItIsInSyncAndHasTheCurrentEpoch() {
     assertThat(lead(1, A)).isTrue();
     assertThat(admit(A, group().version(), B)).isTrue();
     assertThat(register.decide(new Proposal.Stand("g", "id", 1, "b", 7)).granted()).isTrue();

@@ -151,7 +151,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldReturnToTheWallClockOnceNothingCanExpire() {
+  void theExpiryClockShouldResetToTheWallClockOnceNoKeyHasATtl() {
     Node leader = new Node();
     leader.clock.set(trueMillis - HOUR);
     leader.commit = 5;
@@ -193,7 +193,7 @@ class MarksTest {
   }
 
   @Test
-  void shouldPersistTheExpiryClockLag(@TempDir Path directory) throws IOException {
+  void shouldPersistHowFarTheExpiryClockIsBehindTheWallClock(@TempDir Path directory) throws IOException {
     assertThat(ClockFile.in(directory).read()).isZero();
     ClockFile.in(directory).write(HOUR);
     assertThat(ClockFile.in(directory).read()).isEqualTo(HOUR);

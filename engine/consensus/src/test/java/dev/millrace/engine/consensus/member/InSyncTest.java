@@ -49,7 +49,7 @@ class InSyncTest {
   }
 
   @Test
-  void shouldCommitUpToTheDurableOffsetWithoutFollowers() {
+  void aLeaderWithoutFollowersShouldCommitWhatItHasFsynced() {
     host.end = 9;
     host.durable = 7;
     assertThat(inSync.committed(host.nanos)).isEqualTo(7);
@@ -115,7 +115,7 @@ class InSyncTest {
   }
 
   @Test
-  void shouldNotProposeAFollowerThatLacksCommittedWrites() {
+  void aFollowerShouldBecomeInSyncOnlyAfterFsyncingAllCommittedWrites() {
     host.end = 50;
     host.durable = 50;
     assertThat(inSync.committed(host.nanos)).isEqualTo(50);

@@ -30,7 +30,7 @@ class MemberSimulationTest {
 
   @Test
   @Tag("long")
-  void shouldBeLinearizableUnderRandomFailuresWithTheRemainingSeeds() {
+  void shouldBeLinearizableUnderMoreRandomFailures() {
     simulateRandomFailures(SIMULATIONS / 4, SIMULATIONS);
   }
 
@@ -49,7 +49,7 @@ class MemberSimulationTest {
 
   @Test
   @Tag("long")
-  void shouldBeLinearizableInEachScenarioWithTheRemainingSeeds() {
+  void moreRandomRunsOfEachScenarioShouldBeLinearizable() {
     simulateSituations(SITUATIONS / 4, SITUATIONS);
   }
 

@@ -126,7 +126,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldBeInSyncOnlyWhileElectableOrLeading() {
+  void onlyTheLeaderOrAnElectableFollowerShouldReportBeingInSync() {
     followOther();
     Member member = restarted(50);
     assertThat(member.isInSync()).as("before it knows the group").isFalse();
@@ -177,7 +177,7 @@ class MemberTest {
   }
 
   @Test
-  void anElectionShouldBypassAnAbsentNodeAfterATimeout() {
+  void anElectionShouldEventuallyProceedWithoutAnUnreachableNode() {
     followOther();
     Member member = restarted(50);
     ticks(member, 300);
@@ -190,7 +190,7 @@ class MemberTest {
   }
 
   @Test
-  void aForcedTakeoverShouldSkipTheWaitAfterARestart() {
+  void aForcedTakeoverShouldPromoteARestartedNodeImmediately() {
     followOther();
     assertThat(takeOver(restarted(50), Takeover.Mode.FORCE)).startsWith("OK leading from offset");
   }
@@ -240,7 +240,7 @@ class MemberTest {
   }
 
   @Test
-  void anEmptyNodeShouldDelayBootstrappingTheGroup() {
+  void anEmptyNodeShouldWaitBeforeCreatingTheConsensusGroup() {
     ticks(node(""), 10);
     assertThat(register.find("g")).isNull();
   }
@@ -266,7 +266,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldLeadWithARestoredBackupOnlyByForce() {
+  void takeoverShouldRequireForceIfTheNodeWasRestoredFromABackup() {
     propose(new Proposal.Lead("g", "id", 1, OTHER, false));
     host.hasKeys = true;
     Member member = node("");
@@ -278,7 +278,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldRequireForceToLeadFromBelowTheCommitOffset() {
+  void takeoverShouldRequireForceIfTheNodeLacksCommittedWrites() {
     followOther();
     propose(new Proposal.Checkpoint("g", "id", group().version(), OTHER, 100));
     host.end = 99;
@@ -292,7 +292,7 @@ class MemberTest {
   }
 
   @Test
-  void aForcedTakeoverOnTheLeaderShouldRestoreVoterState() {
+  void aForcedTakeoverOnTheLeaderShouldRecreateLostVoterState() {
     Member member = node("");
     ticks(member, 15);
     String id = group().id();
@@ -311,7 +311,7 @@ class MemberTest {
   }
 
   @Test
-  void shouldHonourALongerLeaseFromBeforeARestart() {
+  void restartingWithAShorterTimeoutShouldNotShortenAGrantedLease() {
     followOther();
     NodeIdentity before = new NodeIdentity("self", 1, "id", 1, 20_000, Committed.NOTHING);
     Member member = new Member("g", 1_000, before.startedAgain(1, 1_000), host, voters);

@@ -75,7 +75,7 @@ class DeploymentTest {
   }
 
   @Test
-  void aWipedVoterShouldVerifyTheLeadersDeploymentIdBeforeFollowing() {
+  void aWipedVoterShouldAcceptEntriesOnlyAfterVerifyingTheDeploymentId() {
     assertThat(guard.takeVerificationRequest()).isTrue();
     assertThat(guard.takeVerificationRequest()).isFalse();
     assertThat(append(B, "ours")).isEqualTo(Code.ABORTED);
@@ -87,7 +87,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldVerifyCallersThatSendNoDeploymentId() {
+  void shouldRejectEntriesWithoutADeploymentIdUntilTheSenderIsVerified() {
     ownId = "ours";
     assertThat(append(B, NONE)).isEqualTo(Code.ABORTED);
     deployment.replied(B, "ours");

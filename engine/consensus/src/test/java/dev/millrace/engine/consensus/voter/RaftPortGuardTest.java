@@ -41,7 +41,7 @@ class RaftPortGuardTest {
   }
 
   @Test
-  void shouldServeOnlyCallsWithThePassword() {
+  void shouldRejectRaftCallsWithAWrongOrMissingPassword() {
     RaftPortGuard guarded = guard(true, "", "secret");
     assertThat(append(guard(true, "secret", ""), guarded)).isEqualTo(Status.Code.OK);
     assertThat(append(guard(true, "other"), guarded)).isEqualTo(Status.Code.UNAUTHENTICATED);

@@ -38,7 +38,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldPromoteAReplicaThatHasTheData() {
+  void shouldPromoteAnIntactReplicaIfTheMasterRestartsEmpty() {
     emptied.history = "b".repeat(40);
     emptied.offset = 5_000;
     restartMaster("b".repeat(40), 0);
@@ -181,7 +181,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldSendTheGuardCommandOnlyToMillraceReplicas() {
+  void shouldNotSendTheMillraceGuardCommandToStockReplicas() {
     full.more = "millrace_version:0.1.0\r\n";
     world.pass(10_000);
     assertThat(full.heard).contains("MILLRACE GUARD 20000");

@@ -65,7 +65,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldIgnoreTheSentinelsOfAnUnrelatedServer() {
+  void shouldIgnoreHelloMessagesPublishedOnAnUnrelatedServer() {
     replace(MILLRACE, MILLRACE + keys(100));
     world.pass(3_000);
     there.publish("10.0.1.1,26379," + "1".repeat(40) + ",9,m,10.0.0.2,6379,9");
@@ -74,7 +74,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldAcceptAnUnrelatedServerAfterManualReplicaof() {
+  void shouldAcceptAnUnrelatedServerOnceAnOperatorMakesItAReplica() {
     replace(MILLRACE, MILLRACE + keys(100));
     world.pass(12_000);
     there.follow(master);
@@ -93,13 +93,13 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldReconfigureAnEmptyServer() {
+  void shouldReconfigureAnEmptyServerAsAReplica() {
     replace(MILLRACE, MILLRACE + keys(0));
     assertThat(isReconfigured()).isTrue();
   }
 
   @Test
-  void shouldNotReconfigureAnEmptyServerThatSoonReceivesKeys() {
+  void shouldNotReconfigureAServerThatStartsEmptyButThenReceivesWrites() {
     replace(MILLRACE, MILLRACE + keys(0));
     world.pass(3_000);
     there.more = MILLRACE + keys(1);
@@ -152,7 +152,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldNotReconfigureAStockServerWhoseKeysWereNotLoadedFromDisk() {
+  void shouldNotReconfigureAStockServerThatGotAllItsKeysAfterStartup() {
     replace("", "aof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\n" + keys(100));
     assertThat(isReconfigured()).isFalse();
   }

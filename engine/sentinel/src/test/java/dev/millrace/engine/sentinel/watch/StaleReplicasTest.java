@@ -106,7 +106,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void shouldPromoteAnUnwritableReplicaOnlyAfterMasterFailure() {
+  void shouldPromoteAReplicaThatWouldRejectWritesOnlyIfTheMasterIsDown() {
     replica.more = fields("replica_write_obstacle:maxmemory");
     world.pass(12_000);
     assertThat(world.ask("failover", "m")).isInstanceOf(Reply.Failure.class);

@@ -67,7 +67,7 @@ class VotesTest {
   }
 
   @Test
-  void shouldWithholdItsVoteWhileSavingFails() {
+  void shouldWithholdItsVoteIfTheConfigCannotBeSaved() {
     world.diskFailure = "No space left on device";
     assertThat(ask(world, 1, ONE)).isEqualTo(vote(0, "*", 0));
     world.diskFailure = null;

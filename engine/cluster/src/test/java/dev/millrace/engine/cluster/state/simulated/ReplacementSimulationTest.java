@@ -46,7 +46,7 @@ class ReplacementSimulationTest {
   @EnumSource
   @Tag("long")
   @DisabledIfSystemProperty(named = "cluster.seed", matches = ".+")
-  void shouldPassEachScenarioWithMoreSeeds(Situation situation) {
+  void moreRandomRunsShouldPassEachScenario(Situation situation) {
     simulate(situation, SEEDS / 4 + 1, SEEDS);
   }
 

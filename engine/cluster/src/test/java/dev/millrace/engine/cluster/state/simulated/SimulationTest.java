@@ -26,7 +26,7 @@ class SimulationTest {
   @Test
   @Tag("long")
   @DisabledIfSystemProperty(named = "cluster.seed", matches = ".+")
-  void invariantsShouldHoldWithTheRemainingSeeds() {
+  void invariantsShouldHoldInMoreRandomRuns() {
     seeds(SEEDS / 4 + 1, SEEDS).forEach(SimulationTest::simulate);
   }
 

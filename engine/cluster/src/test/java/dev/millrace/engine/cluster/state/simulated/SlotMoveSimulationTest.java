@@ -25,7 +25,7 @@ class SlotMoveSimulationTest {
 
   @Test
   @Tag("long")
-  void shouldLoseNoAcknowledgedWriteWithTheRemainingSeeds() {
+  void moreRandomRunsShouldLoseNoAcknowledgedWrite() {
     assertThat(completedImports(FAST_SEEDS + 1, SEEDS, Shortcut.NONE)).isPositive();
   }
 

@@ -27,7 +27,7 @@ class SimulationTest {
   @Test
   @Tag("long")
   @DisabledIfSystemProperty(named = "sentinel.seed", matches = ".+")
-  void invariantsShouldHoldWithTheRemainingSeeds() {
+  void invariantsShouldHoldInMoreRandomRuns() {
     seeds(SEEDS / 4 + 1, SEEDS).forEach(SimulationTest::simulate);
   }
 
