@@ -119,8 +119,8 @@ public final class Millrace implements AutoCloseable {
     private List<String> options() {
       List<String> options = new ArrayList<>(List.of("--bind", HOST));
       if (directory == null) {
-        // A temporary server needs no persistence, unless it serves the change stream, which reads
-        // the AOF.
+        // Turn persistence off for a temporary server. Keep the AOF only if the change stream is
+        // enabled, because that stream is read from the AOF.
         boolean needsAof = directives.stream().anyMatch("--change-stream-key"::equalsIgnoreCase);
         options.addAll(List.of("--appendonly", needsAof ? "yes" : "no", "--save", ""));
       }

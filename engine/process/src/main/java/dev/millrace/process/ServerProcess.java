@@ -129,7 +129,7 @@ public class ServerProcess implements AutoCloseable {
       }
       return open.tryLock(port, 1, false) != null;
     } catch (OverlappingFileLockException ours) {
-      // The range has wrapped around, and this process already holds the lock.
+      // This process reserved the port on an earlier pass through the port range, and may reuse it.
       return true;
     } catch (IOException e) {
       // If the lock file is unusable, rely on each process starting at a different part of the port

@@ -101,8 +101,8 @@ final class Libraries {
     }
     List<Component> parts = shaded(jar, Json.text(library, "name"));
     parts.addAll(undeclared(jar, code));
-    // Accept a licence text from a subcomponent: a port such as RE2/J uses the original project's
-    // licence.
+    // The licence text may also come from a subcomponent. For example, RE2/J was ported from
+    // another project and uses that project's licence.
     boolean hasText =
         !notices.isEmpty() || parts.stream().anyMatch(part -> !part.notices().isEmpty());
     if (licenses.isEmpty() || !hasText) {

@@ -28,8 +28,8 @@ public abstract class Branch {
   /** The storage format, which determines where checksums and timestamps are kept. */
   public enum Kind {
     /**
-     * A server's AOF, or a backup of an earlier release. Any checksums and timestamps are in the
-     * ledger.
+     * A server's AOF, or a backup written by an earlier release. Its checksums and timestamps, if
+     * any, are in the {@code ledger} directory next to the segments.
      */
     AOF,
 

@@ -90,9 +90,11 @@ public final class BranchTimes {
   }
 
   /**
-   * Returns the first timestamp that is not inherited from the previous {@link Branch}, or null. It
-   * must be later than {@code earlierEndMillis} or cover a new write. A master restored from old
-   * data repeats that data's timestamps, which would make it look idle since then.
+   * Returns the first timestamp that belongs to this {@link Branch} itself, or null. Such a
+   * timestamp is later than {@code earlierEndMillis}, or covers a new write.
+   *
+   * <p>A master that was restored from old data also has the timestamps of that data. They must be
+   * skipped, or the master would seem to have been running without writes since then.
    */
   @Nullable TimeMark firstAfter(long earlierEndMillis) throws IOException {
     long inherited = Math.max(branch.start(), branch.ownFrom());
@@ -194,8 +196,9 @@ public final class BranchTimes {
   }
 
   /**
-   * Like {@link #at}, but also accepts times before the oldest base snapshot. Returns {@code
-   * Long.MIN_VALUE} before the first timestamp, and {@code Long.MAX_VALUE} after the last.
+   * Returns the replication offset reached at a given time. Unlike {@link #at}, this also accepts
+   * times before the oldest base snapshot. Returns {@code Long.MIN_VALUE} for a time before the
+   * first timestamp, and {@code Long.MAX_VALUE} for a time after the last.
    */
   long offsetAt(long millis) throws IOException {
     Neighbors neighbors = neighborsOf(millis, 0);

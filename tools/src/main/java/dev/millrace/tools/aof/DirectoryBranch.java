@@ -55,7 +55,8 @@ public final class DirectoryBranch extends Branch {
   DirectoryBranch(LogDirectory log) throws IOException {
     this.log = log;
     List<String> names = log.store().list();
-    // A ledger means that a server was started on this backup, so the indexes are stale.
+    // Ignore the backup's index files if there is also a ledger directory. A server has then been
+    // started on this backup, so the indexes are stale.
     boolean indexed =
         names.stream().anyMatch(name -> name.endsWith(BackupIndex.SUFFIX))
             && !Files.exists(log.path().resolve("ledger"));
@@ -101,8 +102,9 @@ public final class DirectoryBranch extends Branch {
     }
     starts.forEach(this::readIndex);
     for (LogInspector.Finding finding : inspector.missingFiles()) {
-      // In a copy of a running backup, the manifest may list pruned files or files not yet copied.
-      // Only files missing at the end count.
+      // Report a missing file only if it lies after the end of the data. This directory may have
+      // been copied while the backup was running, so its manifest may list files that were pruned
+      // or not yet copied.
       if (missingEnd.isEmpty() && finding.offset() >= end() && !starts.contains(finding.offset())) {
         missingEnd = finding.file() + " is missing";
       }
@@ -355,7 +357,10 @@ public final class DirectoryBranch extends Branch {
     }
   }
 
-  /** Checks the end of a segment, which no ledger checksum covers, as a server does at startup. */
+  /**
+   * Verifies the part of a segment that follows its last recorded checksum. It uses the same check
+   * as a server at startup.
+   */
   private void verifyTail(SegmentFile file, Segment segment, long upTo) throws IOException {
     long from = checksums(segment).stream().mapToLong(Checksum::to).max().orElse(segment.start());
     if (from >= upTo) {

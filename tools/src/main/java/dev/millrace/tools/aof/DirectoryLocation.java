@@ -123,8 +123,8 @@ public record DirectoryLocation(Path path) implements Location {
       return List.of();
     }
     ended.sort(Comparator.comparingLong(Dated::millis));
-    // Ignore the current directory if it is older than an ended history, as can happen in a copy of
-    // a running backup.
+    // The branch that is still being written should be the newest. Ignore it if a finished branch
+    // is newer. That can happen if the backup was copied while it was running.
     current.removeIf(stale ->
         stale.identity() != 0
             && ended.stream().anyMatch(one -> one.branch.identity() > stale.identity()));

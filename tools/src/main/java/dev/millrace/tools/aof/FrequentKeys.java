@@ -16,8 +16,9 @@ import org.apache.datasketches.frequencies.FrequentLongsSketch;
  */
 final class FrequentKeys {
   /**
-   * The capacity of the sketch and of the name map. The sketch uses at most 75 % of it, so pruning
-   * a full name map frees at least 25 %.
+   * The capacity of the sketch and of the name map. When the map is full, the names of light keys
+   * are removed. The sketch tracks at most 75 % of this many keys, so that frees at least 25 % of
+   * the map.
    */
   private static final int SLOTS = 1 << 14;
 
@@ -53,7 +54,8 @@ final class FrequentKeys {
   }
 
   /**
-   * Returns the heaviest keys in descending order, omitting those within the sketch's error bound.
+   * Returns the keys with the largest weights, heaviest first. A key is listed only if its weight
+   * exceeds the sketch's maximum error.
    */
   List<Row> top(int count) {
     return names.entrySet().stream()
@@ -78,12 +80,13 @@ final class FrequentKeys {
   }
 
   /**
-   * Whether the heaviest key is a hot key. It is hot if it exceeds twice the mean weight by six
-   * standard deviations. It is also hot if it has over 20 % of the total weight and over twice the
-   * other keys' mean.
+   * Whether the heaviest key is a hot key. It is hot if its weight exceeds 2 × the mean + 6
+   * standard deviations. It is also hot if it has over 20 % of the total weight and is over twice
+   * as heavy as the average other key.
    */
   boolean standsOut() {
-    // After the sketch overflows, this undercounts the keys and so overestimates the mean.
+    // Once the sketch has overflowed, the number of keys is unknown, so use the sketch's capacity.
+    // That number is too low, which makes the mean too high.
     int keys =
         sketch.getMaximumError() == 0 ? sketch.getNumActiveItems() : sketch.getMaximumMapCapacity();
     double mean = (double) total() / keys;

@@ -123,8 +123,9 @@ public final class HistoryCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the note for commands that this PING argument labels as a slot migration; otherwise
-   * empty.
+   * A slot migration labels its commands with a PING in the replication stream. Given a PING's
+   * argument, returns the note to print next to those commands. Returns an empty string for any
+   * other PING.
    */
   private static String remark(String argument) {
     for (MigrationLabel label : MigrationLabel.values()) {

@@ -39,7 +39,10 @@ public final class LocationOptions {
     return workDirectory;
   }
 
-  /** Opens a path or URL that will be read only once, so older downloads need not be kept. */
+  /**
+   * Opens a path or URL for a single pass over the data. For a bucket, older downloads are not
+   * kept.
+   */
   public Location open(String text) throws IOException {
     return open(text, new Downloads(Downloads.Mode.LATEST, workDirectory, _ -> {}));
   }

@@ -21,8 +21,8 @@ public record LostShard(Location backup, ShardList.Shard shard) {
   /**
    * Returns the shards that had been lost by the given time.
    *
-   * @param reachedMillis the time that the other shards' restore actually reaches; earlier than
-   *     {@code millis} when restoring to the end of the backup
+   * @param reachedMillis the time to which the other shards are actually restored. It is earlier
+   *     than {@code millis} when restoring to the end of the backup.
    */
   public static List<LostShard> allAt(Location backup, long millis, long reachedMillis)
       throws IOException {
@@ -37,19 +37,23 @@ public record LostShard(Location backup, ShardList.Shard shard) {
     return lost;
   }
 
-  /** Whether a departed shard's keys were recorded as no longer needed by the given time. */
+  /**
+   * Whether the cluster no longer needed a departed shard's keys at the given time, according to
+   * the shard's {@link #SETTLED} file.
+   */
   public static boolean isSettled(Location backup, ShardList.Shard shard, long millis)
       throws IOException {
     String text = backup.resolve(shard.name()).text(SETTLED);
     long since = text != null && text.matches("\\d{1,15}\n") ? Long.parseLong(text.strip()) : 0;
-    // Ignore a record from before the shard last left, because a shard can rejoin and be lost
-    // later.
+    // A shard can leave, rejoin and then be lost. So ignore the file if its time is before the
+    // shard's latest departure.
     return shard.goneSince() <= since && since <= Math.max(millis, shard.goneSince());
   }
 
   /**
-   * Whether the lost shard may have had a selected key that was unexpired at the given time. Checks
-   * the end of the shard's backup, and returns true if the shard has no backup.
+   * Whether the lost shard may have had any of the keys to restore. This searches the last state in
+   * the shard's backup, and ignores keys that had expired by the given time. Returns true if the
+   * shard has no backup.
    */
   boolean mayHold(KeyChoice choice, long millis) throws IOException {
     Location own = backup.resolve(shard.name());

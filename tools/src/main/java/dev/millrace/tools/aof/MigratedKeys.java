@@ -43,8 +43,8 @@ final class MigratedKeys {
   }
 
   /**
-   * Registers the selected keys that recently left a shard. Each counts as missing until it is
-   * {@link #found}.
+   * Registers the keys to restore that MIGRATE recently removed from the source shard. Each key
+   * counts as missing until {@link #found} reports it on some shard.
    */
   void expect(ShardMoves source, Predicate<byte[]> selected) {
     source.departures().keySet().stream()
@@ -98,8 +98,9 @@ final class MigratedKeys {
   }
 
   /**
-   * Checks a migrated key that no shard has. Throws unless another shard may have received and then
-   * deleted it.
+   * Checks a key that MIGRATE removed from its source, but that is on no shard now. That is fine if
+   * another shard may have received the key and then deleted it. Otherwise the restore would lose
+   * the key, so this throws.
    */
   private void requireArrival(String name) throws IOException {
     for (ShardMoves source : shards) {

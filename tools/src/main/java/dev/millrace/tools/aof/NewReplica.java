@@ -72,8 +72,8 @@ record NewReplica(Login login, Address master) {
     }
     long gapBytes = info.number("master_repl_offset") - offset;
     long percent = gapPercentOf(server);
-    // The master compares the gap with the size of its base snapshot. Use the backup's base as an
-    // estimate.
+    // The master chooses a full sync if the gap exceeds a percentage of its base snapshot's size.
+    // Estimate that size from the backup's newest base snapshot.
     long baseBytes = branch.bases().isEmpty() ? 0 : branch.bases().getLast().bytes();
     if (percent > 0 && baseBytes > 0 && gapBytes > baseBytes / 100.0 * percent) {
       throw refusal("the backup is " + gapBytes + " bytes behind, more than its " + GAP_SETTING);
@@ -94,8 +94,9 @@ record NewReplica(Login login, Address master) {
   }
 
   /**
-   * Writes a ledger that makes the restored AOF look like a cleanly stopped replica's. If the
-   * server starts as a master instead, it still takes a new replication ID (law L5).
+   * Writes the restored AOF's metadata (the ledger) as if a replica of the master had shut down
+   * cleanly. A server started on this AOF can then request a partial resync. If it starts as a
+   * master instead, it still takes a new replication ID (law L5).
    */
   static void writeLedger(SegmentStore store, ReplicationId id, long end) throws IOException {
     long now = System.currentTimeMillis();
@@ -104,7 +105,7 @@ record NewReplica(Login login, Address master) {
       ledger.append(new LedgerRecord.StoppedCleanly(end, now));
       ledger.sync();
     }
-    // On a nearly full disk the ledger fails silently.
+    // Read the ledger back, because on a nearly full disk writing it can fail without an error.
     if (LogInspector.ledgerOf(store).isEmpty()) {
       throw new IOException(
           "cannot write the ledger in " + store.directory() + ": is the disk full?");

@@ -129,8 +129,8 @@ final class ConsensusNode
   }
 
   /**
-   * Periodic tick. The work runs between executor loop iterations, when all pending replies have
-   * been queued in the reply gate.
+   * Schedules the periodic work to run after the current executor loop iteration. By then, all
+   * pending replies are queued in the reply gate.
    */
   void tick() {
     ticks++;
@@ -159,8 +159,8 @@ final class ConsensusNode
     busy.ticked(now, present.peers().busyNotices());
     abilities.update(present.peers().awaited());
     clients.update(named(present.group()), present.isServing() || present.hearsLeader());
-    // Publish the commit offset even if no reply is waiting, so that stock replicas get the
-    // leader's pings.
+    // Refresh the commit offset even if no reply is waiting for it. Stock replicas receive only
+    // committed bytes, so they would otherwise not get the leader's PINGs.
     long _ = server.replication().commit().refresh();
     Group group = present.group();
     if (group != null && present.state() == Member.State.LEADING) {
@@ -220,15 +220,16 @@ final class ConsensusNode
       }
     } else if (message instanceof Message.Reads reads
         && present.peers().mustCommitFirst(reads, verdict)) {
-      // Hold this reply until the current writes are committed, which requires a valid leader
-      // lease.
+      // Hold the confirmation until the current writes are committed. A commit requires a valid
+      // lease, so it also proves that this node is still the leader.
       from.client().sawData(true);
     }
     return verdict.name();
   }
 
   /**
-   * Derives a follower's supported commands from its version, if its handshake did not list them.
+   * Asks a follower for its version, and looks up which commands that release supports. This is
+   * needed for older releases, whose handshake does not list their commands.
    */
   private void learnRelease(Member present, Message.Hello hello, int tries) {
     Profiles profiles = present.peers().profiles();
@@ -237,7 +238,8 @@ final class ConsensusNode
             hello.address(),
             version -> {
               if (!profiles.of(hello.node()).abilities().isEmpty()) {
-                // The follower has since been upgraded and has announced its supported commands.
+                // The follower was upgraded in the meantime and has listed its commands. Keep that
+                // list.
                 return;
               }
               if (version.isEmpty() && tries > 1) {
@@ -268,8 +270,8 @@ final class ConsensusNode
   }
 
   /**
-   * Rejects a PUBLISH from a client that may mistake this node for the leader, because the message
-   * could miss its subscribers. Other clients may publish on any node.
+   * Rejects a PUBLISH if this node is not the leader but the client may think that it is. The
+   * message might otherwise never reach its subscribers. Other clients may publish on any node.
    */
   void requireAudience(Client client) {
     Member present = member;
@@ -344,7 +346,8 @@ final class ConsensusNode
       return null;
     }
     if (command.has(CommandFlag.PUBSUB)) {
-      // A leader holds the reply until the message is committed, so check that it can commit.
+      // Followers accept Pub/Sub commands. A leader replies only once the message is committed, so
+      // it refuses the command while it cannot commit.
       return present != null && present.leads() ? present.refusal(false, 0, false) : null;
     }
     if (present == null) {

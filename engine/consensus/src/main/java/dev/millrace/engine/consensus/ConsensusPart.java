@@ -85,9 +85,9 @@ public final class ConsensusPart implements ServerPart {
   }
 
   /**
-   * Wraps a handler with a check that all followers can apply the command. This covers what the
-   * {@link Gatekeeper} check misses: RESTORE payloads, imports, and commands after a script's first
-   * write.
+   * Wraps a handler so that the leader refuses the command if any follower cannot apply it. The
+   * {@link Gatekeeper} makes the same check earlier. However, it does not see RESTORE payloads,
+   * imports, or the commands that a script runs after its first write.
    */
   private CommandHandler applicable(String command, CommandHandler handler) {
     if (EarlierReleases.OLDEST.contains(command) && !command.startsWith("restore")) {

@@ -34,7 +34,7 @@ final class LeaderClients {
   private Named named = Named.UNKNOWN;
   private long nextSweep = Long.MAX_VALUE;
 
-  /** The latest time at which the voters may have directed clients to this node. */
+  /** Until this time, the voters may have told clients that this node is the leader. */
   private long namedUntil = Long.MAX_VALUE;
 
   LeaderClients(
@@ -46,8 +46,8 @@ final class LeaderClients {
   }
 
   /**
-   * Records the current leader, and disconnects waiting clients if leadership stays unconfirmed.
-   * Call this regularly.
+   * Records which node the voters report as the leader. If this node has no working leader for two
+   * timeouts, this also disconnects blocked clients and subscribers. Call this regularly.
    *
    * @param isSettled whether this node is a confirmed leader or is in contact with the leader
    */
@@ -62,8 +62,9 @@ final class LeaderClients {
     nextSweep = isSettled ? Long.MAX_VALUE : Math.min(nextSweep, now + 2 * timeoutMillis);
     if (now >= nextSweep) {
       nextSweep = now + timeoutMillis;
-      // Blocked clients and subscribers send no commands, so they would never see an error. In a
-      // cluster, subscribers can stay because the bus delivers their messages.
+      // Disconnect blocked clients and subscribers. They send no commands, so no error reply would
+      // ever tell them to find the new leader. In a cluster, subscribers can stay because the
+      // cluster bus delivers their messages.
       disconnect(client ->
           client.isBlocked() || (client.isSubscriber() && !isInCluster && mayBeMisled(client)));
     }

@@ -53,7 +53,8 @@ final class ReadLine implements AutoCloseable {
         Question question = questions.take();
         boolean wasOpen = connection != null;
         Verdict first = deliver(question.message);
-        // The leader may have closed an idle connection.
+        // Retry once on a new connection, because the leader may have closed the old one while it
+        // was idle.
         Verdict verdict =
             first == Verdict.UNREACHABLE && wasOpen ? deliver(question.message) : first;
         server.executor().execute(() -> question.then.accept(verdict));

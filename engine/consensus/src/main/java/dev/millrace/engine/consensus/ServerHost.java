@@ -69,7 +69,7 @@ final class ServerHost implements Host {
    * Creates the host.
    *
    * @param localHost this machine's address, used if none is announced
-   * @param tick calls the member
+   * @param tick advances the consensus state machine
    */
   ServerHost(
       PartContext server,
@@ -349,7 +349,8 @@ final class ServerHost implements Host {
     LinkStatus before = server.role().link();
     server.role().follow(leader);
     if (before != null) {
-      // The old link is closed by now, so nothing that it receives later is acknowledged.
+      // Remember when the old link last received data, which limits the old leader's lease. The
+      // link is closed by now and sends no more ACKs, so later data cannot extend that lease.
       heardByEarlierLinks = Math.max(heardByEarlierLinks, heard(before));
     }
   }

@@ -90,7 +90,8 @@ final class VoterCheck {
     if (identity != null) {
       return identity;
     }
-    // Fallback for a voter of an earlier release, or an ACL user set up for such a release.
+    // VOTER IDENTITY has failed, so use two older commands instead. Either the voter runs an
+    // earlier release, or the ACL user was set up for one and may not run the new command.
     Set<String> voters = Set.copyOf(open.ask(List.of("VOTER", "LIST")));
     Group group = Answer.of(open.ask(List.of("VOTER", "ASK", name))).group();
     return new VoterIdentity("", group == null ? "" : group.id(), voters);

@@ -191,7 +191,8 @@ final class VoterLine implements Voters, AutoCloseable {
     }
 
     private VoterConnection verifiedConnection() throws IOException, InterruptedException {
-      // A new connection also resolves the voter's name again.
+      // Trust that rests only on a majority expires. Reconnect then, which resolves the voter's
+      // host name and verifies the voter again.
       if (basis == VoterCheck.Basis.MAJORITY
           && System.nanoTime() - verifiedNanos > MAJORITY_VALID_NANOS) {
         disconnect();

@@ -30,8 +30,8 @@ final class VoterTrust {
   }
 
   /**
-   * Whether the voter knows this node's random group ID, which proves that it is in the same
-   * deployment.
+   * Whether the voter knows the ID of this node's group. The ID is random, so only a voter of the
+   * same deployment can know it.
    */
   boolean isProven(VoterIdentity voter) {
     boolean isProven = !voter.groupId().isEmpty() && voter.groupId().equals(groupId.get());
@@ -42,10 +42,12 @@ final class VoterTrust {
   }
 
   /**
-   * Whether a majority of the voters is in the same deployment as the given voter. This is the only
-   * check possible on a new node, or after all voters have lost their disks.
+   * Whether a majority of the voters is in the same deployment as the given voter. This is the
+   * fallback if there is no group ID to compare: the node is new, or all voters have lost their
+   * disks.
    *
-   * @param replies the configured voters' replies so far, including this voter's
+   * @param replies the replies received so far from the configured voters, including the given
+   *     voter
    * @param isComplete whether no further reply will come
    */
   boolean isBacked(VoterIdentity voter, List<VoterIdentity> replies, boolean isComplete) {
@@ -59,8 +61,8 @@ final class VoterTrust {
     if (2 * backing > named.size()) {
       return true;
     }
-    // Fall back to a majority of the actual voters, because consensus-voters may also list future
-    // or removed voters.
+    // There is no majority of the configured voters, but consensus-voters may also list future or
+    // removed voters. So accept a majority of the Raft members that this voter reports.
     return isComplete
         && !voter.voters().isEmpty()
         && named.containsAll(voter.voters())

@@ -14,16 +14,19 @@ final class Changes implements AutoCloseable {
 
   /** The kind of change, which determines the meaning of its {@code from} and {@code to}. */
   enum Action {
-    /** Replaces the value with the JSON text in the change's range. */
+    /** Replaces a value. The new JSON text is at {@code [from, to)} in {@link Workspace#values}. */
     SET,
-    /** Adds an object member, whose name and value are the JSON text in the change's range. */
+    /**
+     * Adds an object member. Its name and value are at {@code [from, to)} in {@link
+     * Workspace#values}.
+     */
     ADD,
     DELETE,
     /** Trims an array to the elements from index {@code from} to index {@code to}. */
     TRIM,
     /**
-     * Replicas can rerun the command at this location, because all JSON modules give the same
-     * result.
+     * The change can be replicated by running the same command on this one value, because all JSON
+     * modules give the same result.
      */
     REPEAT,
     /** The change must be replicated as the complete resulting value. */
@@ -73,8 +76,8 @@ final class Changes implements AutoCloseable {
   }
 
   /**
-   * Returns the byte position of each changed value, or {@code ~position} for an object that gains
-   * a member.
+   * Returns the byte position of each changed value in the document. For an added member, the entry
+   * is the bitwise complement of the object's position.
    */
   int[] locations(Matches matches) {
     int[] locations = new int[count()];

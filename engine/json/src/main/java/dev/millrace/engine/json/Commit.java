@@ -36,8 +36,8 @@ final class Commit {
   }
 
   /**
-   * Whether the path matches a value twice. valkey-json changes such a value once; in other
-   * dialects this throws.
+   * Whether the path matches the same value more than once. Only valkey-json allows that, and
+   * changes the value once. In any other dialect, a repeated match throws an error.
    */
   boolean hasRepeatedMatches() {
     for (int rank = 1; rank < sorted.count(); rank++) {

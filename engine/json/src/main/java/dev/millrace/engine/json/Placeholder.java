@@ -19,7 +19,8 @@ import dev.millrace.engine.json.text.Text;
  */
 final class Placeholder {
   /**
-   * The temporary member's value. It tells a replica that the name may be read in either dialect.
+   * The value of the temporary member. A Millrace replica recognizes the workaround by this value.
+   * It may then either decode the name or take it literally, because the end result is the same.
    */
   static final String VALUE = "\"millrace:placeholder\"";
 

@@ -40,16 +40,17 @@ final class Propagation implements AutoCloseable {
   private static final byte[] PEXPIREAT = Words.of("pexpireat");
   private static final byte[] ROOT = Words.of("$");
 
-  // Estimate a replica's cost per command, in equivalent value bytes. There is a fixed cost to
-  // rewrite one piece of the document, and a size-dependent cost to find that piece.
+  // These constants estimate what one more command costs a replica. The unit is the cost of one
+  // byte of a JSON value. Rewriting a piece of the document costs COMMAND_BYTES. Finding that piece
+  // costs the document's size divided by DOCUMENT_BYTES_PER_BYTE.
   private static final int COMMAND_BYTES = 512;
   private static final int DOCUMENT_BYTES_PER_BYTE = 8192;
 
   /** Up to this size, replacing a whole value is as cheap as editing it. */
   private static final int SMALL_BYTES = 4096;
 
-  // Columns of pathEnds: the end of a change's path, and the end of the optional Placeholder path
-  // after it.
+  // The columns of pathEnds. The paths buffer holds the JSON path of each change, optionally
+  // followed by the path of its Placeholder. The two columns say where those paths end.
   private static final int PATH_END = 0;
   private static final int PLACEHOLDER_END = 1;
 
@@ -89,7 +90,8 @@ final class Propagation implements AutoCloseable {
     document.open(entry);
     growth = work.type.lengthAfter(entry, work.edits) - document.length();
     enclosing = changes.node(0);
-    // Deleting the last child of the root would delete the key in Redis 8.
+    // If the document becomes empty, do not replicate the individual deletions. Redis 8 would
+    // delete the whole key along with the root's last child.
     boolean needsValue = document.length() + growth == Removal.EMPTY_CONTAINER_BYTES;
     for (int i = 0; i < changes.count(); i++) {
       int node = changes.node(i);

@@ -148,7 +148,8 @@ final class ScalarChanges {
     if (!Double.isFinite(result)) {
       throw NOT_FINITE;
     }
-    // valkey-json would store the result with 17 digits.
+    // Do not replicate this command verbatim, because valkey-json would store the result with 17
+    // digits.
     work.dialect.notPortable();
     boolean fits =
         operation == Operation.ADD

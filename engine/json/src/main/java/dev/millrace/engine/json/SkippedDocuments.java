@@ -72,7 +72,10 @@ final class SkippedDocuments {
         : error;
   }
 
-  /** Refuses a command that might recreate a part of a skipped document. */
+  /**
+   * Refuses to create a key if JSON documents have been skipped. The key may be one of those
+   * documents, and the command would recreate only a part of it.
+   */
   void refuseCreation(Call call) {
     if (lacksAny(call)) {
       SkippedKeys.refuseMissing(call);

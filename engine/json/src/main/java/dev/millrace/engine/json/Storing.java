@@ -81,8 +81,9 @@ final class Storing {
   }
 
   /**
-   * Whether a replayed command was written by release 0.2.0. Valid only for FPHA and JSON.MSET,
-   * which later releases never propagate.
+   * Whether a replayed command was written by Millrace 0.2.0. Call this only for JSON.MSET, or for
+   * JSON.SET with the FPHA option. Later releases never propagate those forms, so if one comes from
+   * Millrace, it comes from 0.2.0.
    */
   private static boolean isOfRelease020(Call call) {
     return call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
@@ -132,8 +133,9 @@ final class Storing {
     work.open(entry);
     boolean isPresent = work.searchTo(ValkeySearch.Purpose.SET) > 0;
     if (!work.path.isDefinite()) {
-      // valkey-json differs here: it adds the path's final member wherever that is missing, and it
-      // propagates a write even if nothing matched.
+      // The JSON modules differ for a path that can match several values, such as $.*.a.
+      // valkey-json adds the member a wherever it is missing. It also propagates the write even if
+      // nothing matched.
       work.dialect.notPortable();
       JsonDialect dialect = work.dialect.current();
       if (dialect == JsonDialect.VALKEY || (dialect == JsonDialect.UNKNOWN && !isPresent)) {
@@ -176,8 +178,8 @@ final class Storing {
     takeLastName();
     checkNewName(valueEnd);
     if (work.changes.count() == 1) {
-      // With exactly one existing match, valkey-json swaps the old and new values, so added members
-      // get the old value.
+      // Reproduce a quirk of valkey-json. If exactly one match already exists, it swaps that old
+      // value with the new value. The members that it adds then get the old value.
       work.document.copy(sorted.position(missing), values);
     } else {
       values.append(values, 0, valueEnd);
@@ -246,9 +248,10 @@ final class Storing {
   }
 
   /**
-   * Decodes the name of a {@link Placeholder} member as valkey-json does. Applies only to the
-   * Valkey and unknown dialects, which refuse to add the decoded name directly. Returns false if
-   * the name is unchanged.
+   * Decodes the name of a new {@link Placeholder} member as valkey-json does, so that {@code a~1b}
+   * becomes {@code a/b}. This is done only in the Valkey and unknown dialects. They would otherwise
+   * refuse the next command, because it would add a name with {@code /} or {@code ~}. Returns false
+   * if the name is unchanged.
    */
   private boolean decodePlaceholder(int valueEnd) {
     Text values = work.values;
@@ -281,8 +284,8 @@ final class Storing {
     if (apply(call, entry, 1, plan, event)) {
       call.reply().ok();
     } else if (call.isReplayed()) {
-      // This write must have succeeded on the master, because no JSON module propagates one that
-      // replied null.
+      // No JSON module propagates a write that replied null, so this write succeeded on the master.
+      // It stored nothing here, so report an error.
       throw NOT_STORED;
     } else {
       call.reply().nullBulk();

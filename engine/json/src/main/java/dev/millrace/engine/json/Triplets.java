@@ -32,7 +32,8 @@ final class Triplets implements AutoCloseable {
   }
 
   /**
-   * Saves a triplet's path matches if an earlier triplet may change the same key.
+   * Saves the values that a triplet's JSON path matches. This is skipped unless an earlier triplet
+   * may have the same key, and so may change the document first.
    *
    * @param adds whether the match is an object that gets a new member
    */

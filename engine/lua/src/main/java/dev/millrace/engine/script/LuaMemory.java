@@ -121,7 +121,8 @@ final class LuaMemory {
       }
       return moved;
     } catch (Throwable impossible) {
-      // No exception may escape an upcall, and the C calls throw none.
+      // This cannot happen, because C functions throw no Java exceptions. Report a failed
+      // allocation anyway, since an exception must never escape into Lua's C code.
       return 0;
     }
   }

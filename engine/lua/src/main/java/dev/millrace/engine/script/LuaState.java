@@ -48,7 +48,10 @@ public final class LuaState implements AutoCloseable {
   /** Height of the main stack between calls. */
   public static final int BASE = 1;
 
-  /** The suffix of an aborted script's raw error message: the hook's event number. */
+  /**
+   * The raw error message of an aborted script ends with one of these characters. Each is the
+   * number of the hook event that stopped the script; see the class comment.
+   */
   private static final String STOPPED_BY_COUNT = "\u0003";
 
   private static final String STOPPED_BY_LINE = "\u0002";
@@ -268,7 +271,9 @@ public final class LuaState implements AutoCloseable {
   private int raise(long lua, LuaError error) {
     raising = true;
     if (++errors % ERRORS_PER_POLL == 0 && interrupt.look()) {
-      // Catching an error resets the instruction count, so the count hook alone might never fire.
+      // The count hook normally checks whether to abort the script. But each caught error resets
+      // the instruction count, so that hook might never fire. Errors therefore trigger the check
+      // too.
       stopping = true;
     }
     LuaApi.checkStack(lua, 8);
@@ -296,7 +301,7 @@ public final class LuaState implements AutoCloseable {
   }
 
   /** The instruction count hook. */
-  @SuppressWarnings("unused") // activation is part of the C signature
+  @SuppressWarnings("unused") // the C signature requires the second parameter
   private void lookAround(long lua, long activation) {
     try {
       if (!stopping && interrupt.look()) {

@@ -63,7 +63,7 @@ public final class Sandbox {
    * @param random the generator for {@code math.random}
    * @param modules extra modules, besides Lua's own and the four built-in libraries
    */
-  @SuppressWarnings("this-escape") // the functions run only when Lua code does
+  @SuppressWarnings("this-escape") // Lua calls back only after construction
   public Sandbox(LuaState state, RandomNumbers random, List<LuaModule> modules, Dialect dialect) {
     this.state = state;
     this.calls = new ProtectedCalls(state);

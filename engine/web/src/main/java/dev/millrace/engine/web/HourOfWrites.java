@@ -38,8 +38,9 @@ final class HourOfWrites {
         TimeMark before = page.get(i - 1);
         TimeMark mark = page.get(i);
         long second = mark.millis() / 1000 - first;
-        // Count bytes only between two timestamps in the same second. Ignore the offset jump at the
-        // start of the AOF, which comes from a full sync and not from writes.
+        // If two timestamps lie in the same second, the difference of their offsets was written in
+        // that second. The exception is a jump to the AOF's first offset, which comes from a full
+        // sync and not from writes.
         boolean isBurst = before.millis() / 1000 == mark.millis() / 1000 && mark.offset() != oldest;
         if (isBurst && second >= 0 && second < SECONDS) {
           bytes[(int) second] += mark.offset() - before.offset();

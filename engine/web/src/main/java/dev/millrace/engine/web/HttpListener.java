@@ -127,8 +127,8 @@ final class HttpListener {
   }
 
   /**
-   * Limits the total input, because the codec does not limit empty lines, bodies or further
-   * requests.
+   * Closes a connection that sends too many bytes in total. Netty's HTTP codec alone would accept
+   * any amount of empty lines, body data or further requests.
    */
   private static final class InputLimit extends ChannelInboundHandlerAdapter {
     private long receivedBytes;

@@ -24,7 +24,10 @@ final class PrefixScan {
   private static final int CHUNK_BYTES = 64 << 10;
   private static final int ROWS = 10;
 
-  /** How many timestamps to read ahead. This exceeds the number that can share one offset. */
+  /**
+   * How many timestamps to read when looking for the next one. Several timestamps can have the same
+   * offset, and this many are enough to get past them.
+   */
   private static final int NEARBY_MARKS = 16;
 
   private final Period period;
@@ -36,8 +39,10 @@ final class PrefixScan {
   record Period(long from, long to) {}
 
   /**
-   * The replication offset at the start of a given second. It is inexact if the next writes have no
-   * timestamps.
+   * The replication offset at the start of a given second.
+   *
+   * @param exact false if the writes after the offset have no timestamps, and so may belong to an
+   *     earlier second
    */
   private record Bound(long offset, boolean exact) {}
 
@@ -71,8 +76,8 @@ final class PrefixScan {
         read(log, first, last, writes);
       }
     }
-    // Detect an AOF that starts after the period does, because of retention or a full sync. Its
-    // timestamps then start later too.
+    // The result is partial if the AOF lacks the start of the period, because of retention or a
+    // full sync. In that case there is no timestamp from before the period.
     boolean beginsLater = from > 0 && times.lastBefore(period.from() * 1000) == null;
     return Map.of(
         "partial",
@@ -92,7 +97,8 @@ final class PrefixScan {
     }
     long offset = marks.getFirst().offset();
     if (second * 1000 > nowMillis) {
-      // Use the written offset, because the latest writes have no closing timestamp yet.
+      // This second is in the future, so include everything written so far. The newest writes may
+      // lie after the last timestamp.
       return new Bound(Math.max(offset, written), true);
     }
     long next =
@@ -114,8 +120,8 @@ final class PrefixScan {
         if (cancelled) {
           throw new IOException("the analysis was cancelled");
         }
-        // Stop if a full sync, rollback or repair is replacing the AOF, because it must wait for
-        // this reader.
+        // Stop if a full sync, rollback or repair is replacing the AOF. That operation cannot
+        // proceed until this scan ends.
         if (disk.log() != log || disk.state().isOver() || source.remainingBytes() == 0) {
           throw new IOException("it is being replaced");
         }

@@ -39,7 +39,8 @@ final class Readiness {
     READS,
     WRITES,
     /**
-     * Able to take over from another server, so that a rolling update may stop that server next.
+     * The server could take over from another server. A rolling update waits for this before it
+     * stops the next server.
      */
     MEMBERSHIP
   }
@@ -79,8 +80,9 @@ final class Readiness {
   }
 
   /**
-   * Returns the cause of a down cluster, which says more than a bare CLUSTERDOWN. This applies even
-   * if reads are allowed while the cluster is down.
+   * If the cluster is down and the cause is known, returns a CLUSTERDOWN message with that cause.
+   * The node then counts as not ready, even if it is configured to allow reads while the cluster is
+   * down.
    */
   static Optional<String> clusterFault(InfoReply cluster) {
     return cluster.has("cluster_fault") && !cluster.text("cluster_state").equals("ok")
@@ -104,7 +106,8 @@ final class Readiness {
     if (info.text("master_link_status").equals("down")) {
       return Optional.of("This replica has no link to its master.");
     }
-    // Ignore the sampled data age if the voters list this node as an in-sync replica.
+    // Check the age of the data only outside consensus mode. In consensus mode, the in-sync check
+    // above has already shown that the node is up to date.
     return info.text("master_data_stale").equals("1") && !info.has(IN_SYNC)
         ? Optional.of(
             "This replica lags by more than replica-max-staleness (master_data_age_ms:"

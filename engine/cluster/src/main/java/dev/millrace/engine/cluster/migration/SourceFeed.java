@@ -55,7 +55,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
                   "The migration source was flushed, so the slots imported from it are emptied too");
               delivery.finish();
               target.begin(slots);
-              // The source is now empty, so the emptied slots count as fully copied.
+              // The slots are now empty on both nodes, so the local copy is complete without
+              // another RDB.
               target.hasBase();
             });
   }
@@ -113,8 +114,9 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   }
 
   /**
-   * Keeps the position unchanged, without a rollback. If the source fails over to a node that is
-   * behind this position, a full sync follows.
+   * Returns the position unchanged, because an import never rolls back. After a failover of the
+   * source, the new source may be behind this position. The import then starts over with a full
+   * sync.
    */
   @Override
   public MasterLink.Position meet(MasterLink link, MasterLink.Position here, MasterHistory master) {

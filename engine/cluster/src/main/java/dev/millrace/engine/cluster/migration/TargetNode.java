@@ -249,8 +249,9 @@ final class TargetNode {
   }
 
   /**
-   * Saves nodes.conf and waits. This early save waits out the import's pending disk writes. The
-   * later save, which runs while clients are paused, is then fast.
+   * Saves nodes.conf before the slot handoff, and waits until the save has ended. The handoff saves
+   * the file again while clients are paused, so that second save must be fast. This first save
+   * takes the delay caused by the import's pending disk writes.
    */
   void saveNodeFile() {
     CompletableFuture<Void> saved = new CompletableFuture<>();

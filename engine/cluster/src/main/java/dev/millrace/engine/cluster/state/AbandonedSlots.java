@@ -14,7 +14,10 @@ final class AbandonedSlots {
   private final SlotTable slots;
   private final BitSet abandoned = new BitSet();
 
-  /** The slots whose owner has not claimed them at any time since {@link #doubtedMillis}. */
+  /**
+   * The slots that may be abandoned. Their owners have not claimed them since {@link
+   * #doubtedMillis}.
+   */
   private final BitSet doubted = new BitSet();
 
   private long doubtedMillis;
@@ -46,8 +49,8 @@ final class AbandonedSlots {
   BitSet disowned() {
     BitSet disowned = slots.unclaimed();
     for (int slot = disowned.nextSetBit(0); slot >= 0; slot = disowned.nextSetBit(slot + 1)) {
-      // Skip slots being imported: for those, this node ignores claims from masters other than the
-      // source.
+      // Leave out the slots that this node is importing. For such a slot, this node accepts claims
+      // only from the migration source, so it would not notice a new owner.
       disowned.set(slot, slots.comingFrom(slot) == null);
     }
     for (Node node : nodes.all()) {

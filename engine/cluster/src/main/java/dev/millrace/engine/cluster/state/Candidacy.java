@@ -117,8 +117,9 @@ final class Candidacy {
   }
 
   /**
-   * Resumes this node's forgotten master role if its data is the newest. There is no election,
-   * because the other masters still consider this node a master and would not vote for it.
+   * Makes this node the master again if it has forgotten its promotion ({@link OwnPromotion}) and
+   * has the newest data in its shard. There is no election, because the other masters still
+   * consider this node a master and would not vote for it.
    */
   private void resumeIfNewest() {
     OwnPromotion.Role role = known.ownPromotion.toResume(host.offset(), world.now());
@@ -128,11 +129,13 @@ final class Candidacy {
   }
 
   /**
-   * Pauses a master that lost data, because writes accepted during the election would be discarded.
+   * Asks the master to pause writes if it has lost data. This replica is about to replace that
+   * master, which would discard any write accepted during the election.
    */
   private void pauseMasterThatLostData(Node master) {
     Link link = master.to();
-    // The master's config epoch is known after its first reply.
+    // Wait for the master's first reply, because the check for lost data needs the master's current
+    // config epoch.
     if (link != null && link.answers > 0 && known.masterData.shouldPauseMaster()) {
       sender.askForHandover(master);
     }

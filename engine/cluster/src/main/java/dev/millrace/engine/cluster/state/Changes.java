@@ -98,7 +98,8 @@ public final class Changes {
   /** Forgets a node and ignores gossip about it for {@code cluster-blacklist-ttl}. */
   public void forget(String id) {
     if (known.nodes.find(id) == null && known.nodes.isForgotten(id)) {
-      // Already forgotten through gossip, which can outrun a tool that sends FORGET to every node.
+      // A tool may send CLUSTER FORGET to every node, and gossip can bring the news here first. The
+      // node is then already forgotten, so report success.
       return;
     }
     Node node = known.nodes.require(id, "Unknown node ");
@@ -172,8 +173,8 @@ public final class Changes {
   }
 
   /**
-   * Takes over the slots of {@code former}. This node is a slotless master that already has the
-   * keys.
+   * Takes over the slots of {@code former} without an election. Call this when this node is a
+   * master that owns no slots but already has their keys.
    */
   public void succeed(Node former) {
     roles.follow(former);

@@ -70,8 +70,8 @@ final class Claims {
   }
 
   /**
-   * Gives this node's slots to its promoted replica when both have the same config epoch. Such a
-   * tie arises if this node bumped its own epoch while partitioned.
+   * Breaks a config epoch tie between this master and its promoted replica: the replica gets the
+   * slots. Such a tie arises if this node bumped its own epoch while partitioned.
    */
   void promoted(Node successor, long epoch, BitSet claimed) {
     Node self = known.self();

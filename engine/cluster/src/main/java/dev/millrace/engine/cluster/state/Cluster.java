@@ -180,8 +180,8 @@ public final class Cluster {
     switch (packet.type()) {
       case PING -> sender.answer(link);
       case PUBLISH, PUBLISH_TO_SHARD -> packetHandler.take(link, packet);
-      // The replication offset does not yet include the script's writes. Waiting is useless too,
-      // because the replica would time out first.
+      // Ignore the request. A reply now would report a replication offset that lacks the script's
+      // writes. A reply after the script would come too late, because the replica times out.
       case HANDOVER -> LOG.warn("Ignoring a manual failover request: a script is busy");
       default -> {
         return false;
@@ -289,9 +289,9 @@ public final class Cluster {
   }
 
   /**
-   * Runs a callback once no crash can undo the shard's ownership of this master's slots. The
-   * callback also runs if the master's slot claim changes, so the caller must check ownership
-   * again.
+   * Runs a callback once the given master's shard would keep its slots even after a crash. The
+   * callback also runs if that node stops being a master or changes its config epoch. The caller
+   * must therefore check again who owns the slots.
    */
   public void whenCertain(Node owner, Runnable then) {
     witnesses.ask(owner, then);

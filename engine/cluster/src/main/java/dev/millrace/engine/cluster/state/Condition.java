@@ -4,9 +4,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Computes {@code cluster_state}. It is ok if every slot has a working master, a majority of the
- * masters is reachable, and this node's data and role are not in dispute. A master that returns
- * from a restart or a partition waits briefly first, because it may have been replaced.
+ * Computes {@code cluster_state}. The state is ok if every slot has a working master and a majority
+ * of the masters is reachable. In addition, neither {@link OwnPromotion} nor {@link MasterData} may
+ * report a fault.
+ *
+ * <p>After a restart or a partition, a master waits briefly before it reports ok, because it may
+ * have been replaced.
  */
 final class Condition {
   private static final Logger LOG = LoggerFactory.getLogger(Condition.class);
@@ -126,8 +129,8 @@ final class Condition {
         return false;
       }
     }
-    // At startup, wait until every slot that its owner stopped claiming is resolved. This node may
-    // have been restored from a backup, and such slots may be abandoned.
+    // At startup, also require that every slot is still claimed by its recorded owner. This node
+    // may have been restored from a backup, and an unclaimed slot may turn out to be abandoned.
     return state != State.STARTING || known.abandonedSlots.disowned().isEmpty();
   }
 }

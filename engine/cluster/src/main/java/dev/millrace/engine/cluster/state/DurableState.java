@@ -17,8 +17,8 @@ final class DurableState {
   private static final Logger LOG = LoggerFactory.getLogger(DurableState.class);
 
   /**
-   * The maximum number of held packets. By then the disk has failed for so long that they are
-   * stale.
+   * The maximum number of packets that wait for nodes.conf to be saved. Further packets are
+   * dropped. If this many are waiting, the disk has been failing for so long that they are stale.
    */
   private static final int HELD_MAX = 10_000;
 
@@ -51,7 +51,10 @@ final class DurableState {
     lastPromise = writer.changed();
   }
 
-  /** Runs an externally visible action once all {@link #promised} changes are on disk. */
+  /**
+   * Runs an action once every change recorded by {@link #promised} is on disk. Use this for actions
+   * that clients or other nodes can observe.
+   */
   void whenKept(Runnable action) {
     if (writer.isSaved(lastPromise)) {
       action.run();

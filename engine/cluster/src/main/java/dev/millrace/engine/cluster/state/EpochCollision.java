@@ -55,7 +55,8 @@ final class EpochCollision {
     if (!mustYieldTo(current.other) || current.other.configEpoch != known.self().configEpoch) {
       attempt = null;
     } else if (world.now() - current.startMillis > settings.nodeTimeout()) {
-      // The first replies are too old to rule out a failover. The next packet starts a new attempt.
+      // Abandon this attempt, because a failover may have happened since the first replies. The
+      // other master's next packet starts a new attempt.
       attempt = null;
     } else if (isConfirmed(current)) {
       resolve(current.other);

@@ -21,12 +21,18 @@ final class EpochReservation {
     known.heardOf(override(claim));
   }
 
-  /** The epoch that the source takes to keep the slots if its write pause expires. */
+  /**
+   * Returns the second reserved epoch. The source takes it if the write pause expires. It outranks
+   * the target's claim, so the source keeps the slots.
+   */
   static long fence(long claim) {
     return claim + 1;
   }
 
-  /** The epoch that the target takes if the source has failed. It outranks {@link #fence}. */
+  /**
+   * Returns the third reserved epoch. The target takes it if the source has failed. It outranks
+   * {@link #fence}, so the target keeps the slots even if the source returns.
+   */
   static long override(long claim) {
     return claim + 2;
   }

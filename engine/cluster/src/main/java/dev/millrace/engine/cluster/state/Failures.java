@@ -12,7 +12,10 @@ final class Failures {
   private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
   private static final int VALID_TIMEOUTS = 2;
 
-  /** The time allowed for a running node to connect from its new address. */
+  /**
+   * The grace period for a node whose address was taken by another node. If the node is still
+   * running, it should connect from its new address within this time.
+   */
   private static final long DISPLACED_MILLIS = 1_000;
 
   private final World world;
@@ -39,9 +42,14 @@ final class Failures {
   }
 
   /**
-   * Handles a node that lost its address to another node and has been missing for {@code millis}.
-   * After the node timeout, marks it FAIL without a quorum, because Redis peers never report such a
-   * node. Valkey marks it at once, which lets one outdated nodes.conf fail over a healthy master.
+   * Handles a node whose address now belongs to another node. The node is first marked PFAIL. After
+   * the node timeout it is marked FAIL even without a quorum, because Redis peers send no failure
+   * reports about such a node.
+   *
+   * <p>The delay is deliberate. Valkey marks the node FAIL at once, so there a single outdated
+   * nodes.conf can cause the failover of a healthy master.
+   *
+   * @param millis how long the node has been missing
    */
   void displaced(Node node, long millis) {
     if (node.hasFailed() || millis < Math.min(DISPLACED_MILLIS, settings.nodeTimeout())) {

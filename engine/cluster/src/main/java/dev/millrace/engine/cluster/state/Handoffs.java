@@ -139,7 +139,10 @@ public final class Handoffs {
 
   // Methods that run on the migration target
 
-  /** Starts reserving config epochs for a handoff. Returns the epoch for claiming the slots. */
+  /**
+   * Starts reserving config epochs for a slot handoff. Returns the epoch with which this node will
+   * claim the slots.
+   */
   public long reserveEpochs() {
     reservation = new EpochReservation(known, sender);
     reservation.announce();
@@ -215,7 +218,7 @@ public final class Handoffs {
 
   // Methods that run on both source and target
 
-  /** Runs a replica's request for a manual failover after the current handoff. */
+  /** Postpones a replica's manual failover request until the current slot handoff has ended. */
   void postpone(Runnable failover) {
     postponedFailover = failover;
   }

@@ -32,8 +32,9 @@ final class Handover {
   private static final long GRACE_MILLIS = 1_000;
 
   /**
-   * How long a reply proves that the master is paused. This is less than the two seconds for which
-   * a restarted master refuses writes.
+   * How long the replica relies on a reply which says that the master is paused. The master could
+   * restart right after replying, but then refuses writes for two seconds. This value must stay
+   * below that.
    */
   private static final long FRESH_MILLIS = 1_800;
 
@@ -109,9 +110,9 @@ final class Handover {
   }
 
   /**
-   * Records the offset at which the master has paused writes.
+   * Called for each packet from the paused master. Records the offset that this replica must reach.
    *
-   * @param askedMillis when the PING that this packet answers was sent; 0 if it is not a reply
+   * @param askedMillis if the packet is a PONG, the time at which the PING was sent; otherwise 0
    */
   void masterStands(long offset, long askedMillis) {
     pauseConfirmedMillis = Math.max(pauseConfirmedMillis, askedMillis);

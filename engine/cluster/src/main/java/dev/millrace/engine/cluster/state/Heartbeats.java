@@ -58,9 +58,11 @@ final class Heartbeats {
   }
 
   /**
-   * Sends one MEET to a peer that replies but does not connect back. Such a peer is ignoring gossip
-   * about this node after CLUSTER FORGET. Sends nothing if there are no inbound links at all,
-   * because then the whole cluster has forgotten this node and it must not rejoin.
+   * Sends one MEET to a peer that replies to PINGs but does not connect back. Such a peer has
+   * removed this node with CLUSTER FORGET, and ignores gossip about it.
+   *
+   * <p>No MEET is sent if this node has no inbound link at all. In that case the whole cluster has
+   * forgotten this node, and it must not rejoin.
    */
   private void introduceSelf(Node node) {
     Link link = node.to();

@@ -24,8 +24,8 @@ public final class MasterData {
     /** The master has the same replication history as this replica, but a smaller offset. */
     BEHIND,
     /**
-     * The master lost the end of its replication stream, and has since written past this replica's
-     * offset.
+     * The master lost its latest writes and then accepted new ones. Its offset has passed this
+     * replica's, but the data differs.
      */
     DIVERGED,
     /** The master has an unrelated replication history and few keys. */
@@ -38,7 +38,10 @@ public final class MasterData {
    */
   private enum Promotion {
     REMEMBERED,
-    /** The master reports being a replica, but that packet may predate the promotion. */
+    /**
+     * The master's last packet says that it is a replica. That may just be a delayed packet from
+     * before its promotion.
+     */
     DOUBTED,
     FORGOTTEN
   }
@@ -71,7 +74,10 @@ public final class MasterData {
     begin(OptionalLong.of(epoch));
   }
 
-  /** Whether this replica has never synced with its master, and may have another shard's data. */
+  /**
+   * Whether this replica is still waiting for its first sync with its master. Until then, the local
+   * data may belong to another shard.
+   */
   public boolean isAwaited() {
     return nodes.self().isReplica() && syncedEpoch.isEmpty() && !host.isLinkUp();
   }
@@ -82,7 +88,11 @@ public final class MasterData {
     pauseRequested = false;
   }
 
-  /** Called for each packet from the master, with whether the master claims to be a replica. */
+  /**
+   * Called for each packet from the master.
+   *
+   * @param deniesPromotion whether the packet says that the master is a replica
+   */
   void heard(boolean deniesPromotion, long nowMillis) {
     if (!deniesPromotion) {
       promotion = Promotion.REMEMBERED;
@@ -103,9 +113,9 @@ public final class MasterData {
   }
 
   /**
-   * Whether this replica has the newest data in its shard. Used after a restore of the whole shard,
-   * when no replica has synced yet. Every node must have been heard from, because an election would
-   * discard any newer data on a node that is down.
+   * Whether this replica has the newest data in its shard. This matters after the whole shard was
+   * restored, when no replica has synced yet. The result is false until every node of the shard has
+   * reported its offset. A node that is down may have newer data, which an election would discard.
    */
   private boolean hasNewestData() {
     Node self = nodes.self();
@@ -132,9 +142,11 @@ public final class MasterData {
   }
 
   /**
-   * Whether the master has lost data that this replica must keep. May be wrongly true if this
-   * replica has missed a promotion. That is harmless: the replica wins no votes with the old epoch,
-   * and the result is corrected once it learns the new epoch.
+   * Whether the master has lost data that this replica must keep.
+   *
+   * <p>The result can be a false positive if this replica has missed a failover. That is harmless,
+   * because the replica wins no votes with its old epoch. The result is corrected once the replica
+   * learns the new epoch.
    */
   boolean isLostByMaster() {
     Node master = nodes.self().master();
@@ -146,8 +158,9 @@ public final class MasterData {
   }
 
   /**
-   * Whether to pause writes on a master that lost data. True only once per loss, so that a replica
-   * that cannot win the election does not keep blocking writes.
+   * Whether this replica should now ask its master to pause writes, because the master has lost
+   * data. Returns true only once for each loss. Otherwise a replica that cannot win the election
+   * would block writes again and again.
    */
   boolean shouldPauseMaster() {
     boolean isDue = isLostByMaster() && mustReplaceMaster() && !pauseRequested;
@@ -159,7 +172,7 @@ public final class MasterData {
   public boolean checked(String masterId, Finding found) {
     Node master = nodes.self().master();
     boolean wasLost = isLostByMaster();
-    // EMPTIED is sticky, however many new keys the master gets.
+    // Never overwrite EMPTIED. The master may get many new keys, but its old data is still lost.
     if (syncedEpoch.isPresent()
         && finding != Finding.EMPTIED
         && master != null
@@ -184,9 +197,10 @@ public final class MasterData {
   }
 
   /**
-   * Whether the master may have moved to another shard, which would explain an unrelated
-   * replication history. Only the cluster bus reveals such a move, and the replication link may
-   * connect before the bus does.
+   * Whether the master may have moved to another shard. A move would explain why the master has an
+   * unrelated replication history. Only the cluster bus reveals a move, and the replication link
+   * may connect first. So a move also counts as possible until the master's first bus packet
+   * arrives.
    */
   public boolean mayHaveLeftShard() {
     return hasOrphanedKeys() || (syncedEpoch.isPresent() && nodes.self().shard().heardMillis == 0);

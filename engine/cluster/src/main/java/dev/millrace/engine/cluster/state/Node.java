@@ -67,7 +67,10 @@ public final class Node {
   private Address address = Address.UNKNOWN;
   private Profile profile = Profile.NONE;
 
-  /** Empty if the shard ID is the node's own ID. A replica uses its master's shard ID. */
+  /**
+   * The shard ID. An empty string means that the node's own ID serves as the shard ID. A replica
+   * uses its master's value instead.
+   */
   private String shardId = "";
 
   private @Nullable Node master;

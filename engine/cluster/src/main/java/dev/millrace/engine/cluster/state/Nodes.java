@@ -114,8 +114,8 @@ public final class Nodes {
   }
 
   /**
-   * Lifts a node's ban after a new CLUSTER MEET, and ignores gossiped bans on it for {@code
-   * seconds}.
+   * Removes a forgotten node from the blacklist after a new CLUSTER MEET. Other nodes may still
+   * gossip that the node is forgotten, so such gossip is ignored for {@code seconds}.
    */
   void readmit(String id, long seconds) {
     if (forgotten.remove(id) != null) {

@@ -31,9 +31,10 @@ public final class NodesText {
   private static final int FIELDS_MIN = 8;
 
   /**
-   * Prefix of the nodes.conf variables that list slots no longer claimed by their recorded owner.
-   * Without these variables, a restarted node would apply the recorded owner's newer epoch to those
-   * slots, and send a wrong UPDATE to the real owner.
+   * The prefix of the nodes.conf variables that list unclaimed slots. A slot is unclaimed if its
+   * recorded owner has stopped announcing it. Without this list, a restarted node would assume that
+   * the recorded owner still claims the slot, under its newer epoch. The node would then send a
+   * wrong UPDATE to the real owner.
    */
   private static final String UNCLAIMED = "unclaimed:";
 
@@ -272,7 +273,8 @@ public final class NodesText {
     if (field.startsWith("shard-id=") && NodeText.isId(value)) {
       node.shardId(value);
     } else if (field.startsWith("tls-port=") || field.startsWith("tcp-port=")) {
-      // If this field is the TLS port, the main address has the plain port, and vice versa.
+      // A node can have a TLS port and a plain port. This field gives one of them, and the address
+      // at the start of the line gave the other.
       Address read = node.address();
       int port = Integer.parseInt(value);
       boolean isLikeBus = field.startsWith("tls") == busUsesTls && port != 0;

@@ -8,15 +8,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that this node has restarted with a nodes.conf from before its promotion. It runs as a
- * replica, but the cluster considers it the master. Its replicas reveal this, because a replica's
- * packets carry the master's config epoch and slots.
+ * Detects that this node has forgotten its own promotion, because it restarted with an older
+ * nodes.conf. The node then runs as a replica, while the cluster considers it the master. It finds
+ * out from its replicas, whose packets carry their master's config epoch and slots.
  *
- * <p>The node with the newest data becomes the master. Either this node resumes the role, or a
+ * <p>The node with the newest data then becomes the master. Either this node resumes the role, or a
  * replica wins an election ({@link MasterData}).
  */
 final class OwnPromotion {
-  /** The delay before resuming the master role, in case the packets predate a role change. */
+  /**
+   * How long this node waits before it resumes the master role. The packets that name it as the
+   * master may just be delayed packets from before a role change.
+   */
   private static final long DOUBT_MILLIS = 3_000;
 
   /** This node's config epoch and slots, as reported by one of its replicas. */

@@ -124,11 +124,12 @@ final class PacketHandler {
   private void noteProgress(Node from, Link link, Packet packet) {
     Header header = packet.header();
     known.heardOf(header.currentEpoch());
-    // Ignore the epoch if the sender reports a promotion that this node has forgotten. Until that
-    // is resolved, the local slot table keeps the former master as the owner.
+    // Record the sender's newer config epoch, unless that epoch comes from a promotion that this
+    // node has forgotten (see OwnPromotion). In that case the former master must stay the owner in
+    // the local slot table until the roles are resolved.
     if (header.configEpoch() > from.configEpoch && !known.ownPromotion.isToldBy(from)) {
-      // A replica sends its master's epoch. Update its role first, so that the epoch is not applied
-      // to slots that the sender used to own.
+      // The sender may just have become a replica, and a replica sends its master's epoch. Record
+      // the new role first, or that epoch would apply to the slots that the sender used to own.
       if (!header.master().isEmpty()) {
         followSuccessor(from, header);
         takeRole(from, header);
@@ -145,8 +146,9 @@ final class PacketHandler {
   }
 
   /**
-   * Treats a sibling replica as the new master if this node's master now follows it. The sibling
-   * may have forgotten its promotion, and then would not announce it.
+   * Handles a packet in which this node's master says that it now follows one of its own replicas.
+   * That replica is recorded as the new master at once. Its own announcement may never come,
+   * because it may have restarted with a nodes.conf from before its promotion.
    */
   private void followSuccessor(Node from, Header header) {
     Node successor = known.nodes.find(header.master());
@@ -251,8 +253,8 @@ final class PacketHandler {
       from.shardId(shardId);
       durable.changed();
     }
-    // After a restart, a peer newer than Redis 7.0 sends no extensions until it hears from this
-    // node.
+    // Keep the stored profile if the peer has left out its extensions. A peer newer than Redis 7.0
+    // does that after a restart, until it hears from this node.
     boolean isWithheld = shardId.isEmpty() && extensions.dialect() != Dialect.REDIS_7_0;
     if (!isWithheld && !from.profile().equals(extensions.profile())) {
       from.profile(extensions.profile());
@@ -290,7 +292,8 @@ final class PacketHandler {
       return asked != null;
     }
     if (from != null) {
-      // The node was already known, perhaps at another address.
+      // The handshake has reached a node that is already known. Update that node's address, and
+      // drop the temporary handshake entry.
       addresses.heard(from, link, header);
       known.forget(asked);
       return false;
@@ -322,14 +325,15 @@ final class PacketHandler {
       }
       deciders.claims.correct(from, header.configEpoch(), header.slots());
     } else if (owner == from) {
-      // A packet with an older epoch may be delayed. Trust it only if the slots are abandoned,
-      // because a master restored from a backup never sends a newer epoch.
+      // Ignore a claim with an older epoch, because the packet may have been delayed. Make an
+      // exception if the slots are abandoned: the master may have been restored from a backup, and
+      // would then never send a newer epoch.
       if (header.configEpoch() == from.configEpoch || known.abandonedSlots.hasAnyOf(from)) {
         known.slots.claimedAll(from);
       }
     } else if (owner.hasSlots() && header.configEpoch() < owner.configEpoch) {
-      // Correct the replica: a restored master gave it an old epoch, with which it would get no
-      // votes.
+      // This replica got an outdated config epoch from a master that was restored from old data. It
+      // would win no votes with that epoch, so send it an UPDATE.
       sender.correct(from, owner);
     }
     if (header.configEpoch() == self.configEpoch) {

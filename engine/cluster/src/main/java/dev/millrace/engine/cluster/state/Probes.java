@@ -67,7 +67,10 @@ final class Probes {
     }
   }
 
-  /** Whether a link to this address already exists. A probe would replace that link on the peer. */
+  /**
+   * Whether this node already has a link to the address. Such an address must not be probed,
+   * because the peer would replace the existing link with the probe's connection.
+   */
   private boolean isInUse(Address address) {
     return known.nodes.all().stream()
         .anyMatch(node -> node.to() != null && node.address().equals(address));

@@ -16,10 +16,12 @@ final class RestoredPeers {
   private RestoredPeers() {}
 
   /**
-   * Whether a master reports being a replica although no failover has replaced it. Accepting that
-   * report would leave the slots without an owner, and no replica could be elected to serve them.
-   * After a real failover, the node has a greater config epoch and is already recorded as a replica
-   * without slots.
+   * Whether a master says that it is a replica, although no failover has replaced it. The caller
+   * must not accept that role. The slots would be left without an owner, and no replica could be
+   * elected to serve them.
+   *
+   * <p>A real failover looks different. The sender then has a greater config epoch, and is already
+   * recorded as a replica without slots.
    *
    * @param followed the master that the header names, if it is known
    */
@@ -30,7 +32,8 @@ final class RestoredPeers {
     if (followed != null && followed.master() == from) {
       return true;
     }
-    // A master that has given its last slots away follows a node of another shard.
+    // Following a node of another shard is legitimate: a master does that after it has given away
+    // its last slots.
     boolean isSameShard = followed == null || followed.shardId().equals(from.shardId());
     return isSameShard && forgottenSlots(from, header) > 0;
   }
@@ -47,8 +50,9 @@ final class RestoredPeers {
   }
 
   /**
-   * Warns if a master has restarted with an old nodes.conf. Call this only for a link's first
-   * packet, because later packets can be reordered between the inbound and outbound links.
+   * Logs a warning if a master has restarted with an old nodes.conf. Call this only for a link's
+   * first packet. A later packet can look outdated merely because a packet on the peer's other link
+   * has overtaken it.
    */
   static void check(Node from, Header header) {
     int slots = forgottenSlots(from, header);
@@ -64,8 +68,8 @@ final class RestoredPeers {
   }
 
   /**
-   * Counts the slots that the sender owns but does not claim. Returns 0 unless its epoch is
-   * outdated.
+   * Counts the slots that the sender has forgotten: it is their recorded owner, but does not claim
+   * them. Returns 0 unless the packet's config epoch is older than the one recorded for the sender.
    */
   static int forgottenSlots(Node from, Header header) {
     if (header.configEpoch() >= from.configEpoch) {
@@ -75,8 +79,9 @@ final class RestoredPeers {
     if (header.master().isEmpty()) {
       forgotten.andNot(header.slots());
     } else {
-      // A master that gave away all its slots may validly follow a master with a lower epoch. The
-      // header then lists different slots, so count only the overlap.
+      // The sender says that it is a replica, so the header lists its master's slots. Count only
+      // those that are recorded as the sender's own. If there are none, the sender may simply have
+      // given its slots away and followed a master with a lower epoch.
       forgotten.and(header.slots());
     }
     return forgotten.cardinality();

@@ -128,7 +128,8 @@ final class Roles {
     givenAway.andNot(role.slots());
     givenAway.stream().forEach(known.slots::free);
     known.raiseEpochTo(role.configEpoch());
-    // This node may have voted in any epoch so far.
+    // The old nodes.conf may also lack this node's latest votes. Assume that it has voted in the
+    // current epoch, so that it cannot vote twice.
     known.lastVoteEpoch = known.currentEpoch;
     condition.restart();
     replaceMaster();
@@ -167,7 +168,8 @@ final class Roles {
   }
 
   /**
-   * Drops the keys of the old master's unfinished imports, because no source will continue them.
+   * Drops the keys of the slots that the old master was still importing. Those imports do not
+   * continue after the failover.
    */
   private void dropPartialCopies() {
     known.masterImports.slots().stream()

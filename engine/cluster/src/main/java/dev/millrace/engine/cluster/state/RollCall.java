@@ -4,8 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tracks which nodes have replied to a PING sent after this object was created. Such a node has
- * seen the epoch that was current at creation, and its reply cannot predate the creation.
+ * Pings nodes and tracks which of them have replied. Only PINGs sent by this object count, so a
+ * reply is always newer than the object. A reply also proves that the node has seen the epoch that
+ * was current when the object was created.
  */
 final class RollCall {
   private record Ping(Link link, long number) {}

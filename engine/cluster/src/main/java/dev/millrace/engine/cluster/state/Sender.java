@@ -130,7 +130,10 @@ final class Sender {
     toAll(PacketType.FAIL, new Body.Failure(node.id()), false);
   }
 
-  /** Sends an UPDATE to a node that claims slots of {@code owner}. */
+  /**
+   * Sends an UPDATE that tells {@code mistaken} the current slots and config epoch of {@code
+   * owner}.
+   */
   void correct(Node mistaken, Node owner) {
     Body claim = new Body.Claim(owner.id(), owner.configEpoch, known.slots.claimedBy(owner));
     send(mistaken.to(), PacketType.UPDATE, claim, false);

@@ -13,7 +13,10 @@ final class SlotExport {
     PAUSED,
     /** The importing node has reserved a config epoch, and may already have claimed the slots. */
     RESERVED,
-    /** This node keeps the slots under a greater epoch, which is being written to disk. */
+    /**
+     * The handoff is aborted. This node has taken a greater config epoch to keep the slots, and
+     * waits until that epoch is on disk.
+     */
     FENCING,
     OVER
   }

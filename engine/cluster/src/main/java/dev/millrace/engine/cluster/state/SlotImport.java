@@ -32,13 +32,13 @@ final class SlotImport {
    */
   private final List<Node> replicas;
 
-  /** The nodes whose last packet was consistent with this node owning the slots. */
+  /** The nodes that have accepted this node as the new owner, judging by their latest packets. */
   private final Set<Node> informed = new HashSet<>();
 
   /**
-   * Pings every master to find a competing owner of the slots. Non-null only if the source released
-   * the slots with an epoch above the reserved epoch. In that case the source may have aborted this
-   * handoff and given the slots to a third master.
+   * A round of PINGs that checks whether a third master owns the slots; usually null. It is needed
+   * if the source has released the slots, but has an epoch above the reserved one. The source may
+   * then have aborted this handoff and given the slots to another master.
    */
   private @Nullable RollCall rivals;
 
@@ -61,7 +61,9 @@ final class SlotImport {
   }
 
   /**
-   * Records whether the sender has accepted the new slot owner, based on the slots in its header.
+   * Records whether a packet's sender has accepted this node as the new owner. A replica of this
+   * node shows that by listing all the slots in its header. Any other node shows it by listing none
+   * of them.
    */
   void heard(Node from, Header header) {
     boolean ofThisShard = header.master().equals(known.self().id());

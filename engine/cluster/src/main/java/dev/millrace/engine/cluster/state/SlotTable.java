@@ -25,7 +25,8 @@ public final class SlotTable {
   // Slots that their owner no longer claims. They stay assigned until another master claims them.
   private final BitSet unclaimed = new BitSet();
 
-  // The fast-path table that the executor checks before each command.
+  // Caches the result of isServedHere for each slot, because the executor checks it before each
+  // command.
   private final boolean[] servedHere = new boolean[SLOTS];
   private boolean inOrder;
 

@@ -27,8 +27,8 @@ final class Votes {
   /** Handles a vote request. */
   void asked(Node candidate, Header request) {
     Node self = known.self();
-    // Vote even if an old nodes.conf made this master a replica, because the quorum still includes
-    // it.
+    // Normally only masters with slots vote. But this node may be a master that runs as a replica
+    // because of an old nodes.conf. The quorum still includes it, so it votes for its own replicas.
     boolean isSuccessor = known.ownPromotion.isToldBy(candidate);
     if (!isSuccessor && (!self.isMaster() || !self.hasSlots())) {
       return;

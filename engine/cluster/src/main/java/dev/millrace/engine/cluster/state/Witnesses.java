@@ -8,10 +8,12 @@ import java.util.Set;
 /**
  * Checks whether a shard would keep its slots if its master crashed now. For that, a majority of
  * the masters must know who owns the slots. The shard's replicas must know it too, and must have
- * the data. Until then, another node's copy of the data may be needed.
+ * the data. Until then, a node with leftover keys of those slots must keep them, because they may
+ * be needed again.
  *
- * <p>Each node is sent an UPDATE with the slot ownership, followed by a PING. This works with any
- * peer, whether or not it already knew the owner.
+ * <p>The check sends each node an UPDATE that names the owner, followed by a PING. The PONG proves
+ * that the node has processed the UPDATE. This works with any peer, whether or not it already knew
+ * the owner.
  */
 final class Witnesses {
   /** The state of one pending check. */

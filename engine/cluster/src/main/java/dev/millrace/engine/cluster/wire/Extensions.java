@@ -42,8 +42,9 @@ public record Extensions(
   /** Returns only the extensions that the peer understands. */
   public Extensions limitedTo(Dialect peer) {
     return switch (peer) {
-      // Omit the host name too. If it were sent alone, two nodes would permanently mistake each
-      // other for Redis 7.0.
+      // Send nothing to a peer of unknown version, not even the host name. A host name alone is
+      // what Redis 7.0 sends, so two newer nodes would permanently mistake each other for that
+      // version.
       case UNKNOWN -> new Extensions(supported, Profile.NONE, "", Map.of());
       case REDIS_7_0 -> new Extensions(supported, Profile.of(profile.hostname(), ""), "", Map.of());
       case REDIS_7_2 ->

@@ -41,10 +41,16 @@ public record Group(
     long committed,
     long forcedEpoch,
     List<Bypassed> bypassed) {
-  /** Stands for an offset not yet reported. A restarted node sets it to request a fresh report. */
+  /**
+   * The value in {@code candidates} for a member that has not reported its offset. A restarted node
+   * sets the other members' entries to this value, which asks them to report again.
+   */
   public static final long UNREPORTED = -1;
 
-  /** The name prefix of a candidate that has stopped waiting for the other members. */
+  /**
+   * Marks an entry in {@code candidates} as a {@link Proposal.Bypass}: the named node has
+   * restarted, and no longer waits for the other members to report their offsets.
+   */
   static final String BYPASSING = "@bypassing:";
 
   private static final int BYPASSED_MAX = 16;
@@ -151,7 +157,10 @@ public record Group(
         .toList();
   }
 
-  /** Starts the next epoch with the leader as the only member, because others may lack its data. */
+  /**
+   * Starts the next epoch after a forced takeover. The new leader becomes the only member, because
+   * the other nodes may lack its data.
+   */
   Group ledAloneBy(Leader next) {
     return foundedBy(next, id, epoch + 1);
   }

@@ -25,13 +25,16 @@ public sealed interface Proposal {
   }
 
   /**
-   * Reports that a restarted candidate has stopped waiting for the other in-sync replicas. If the
-   * candidate is elected, replicas that may have more data are recorded as {@link Bypassed}.
+   * Tells the voters that a restarted candidate will stand for election without the other in-sync
+   * replicas. Such a candidate first waits for their offsets, to check that none has more data. It
+   * sends this proposal when that wait times out. If it is elected, the replicas that may have more
+   * data are recorded as {@link Bypassed}.
    */
   record Bypass(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
     public List<String> words() {
-      // Encode as a Stand proposal, so that voters of older releases can parse and refuse it.
+      // Voters of older releases do not know Bypass, so encode it as a Stand with a prefixed node
+      // name. They can parse that, and refuse it because no member has such a name.
       return new Stand(group, id, epoch, Group.BYPASSING + node, offset).words();
     }
   }

@@ -8,9 +8,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * Reads and writes {@code consensus.clock}, which stores how many milliseconds the {@link
- * GroupClock} lags this node's wall clock. A node needs this value if it restarts and is elected
- * before hearing from the old leader again.
+ * Reads and writes {@code consensus.clock}. The {@link GroupClock} can be behind this node's wall
+ * clock, and the file stores the difference in milliseconds. A restarted node needs that value if
+ * it is elected before it can read the old leader's clock again.
  */
 record ClockFile(Path path) {
   static ClockFile in(Path directory) {

@@ -4,20 +4,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The clock used for key expiry. It is the earlier of the local wall clock and an estimate of the
- * last leader's clock. The estimate is a sample of the leader's clock plus the monotonic time
- * since. Samples arrive with a delay, so any error makes keys expire late.
+ * The clock used for key expiry. It shows either the local wall clock or an estimate of the last
+ * leader's clock, whichever is earlier.
+ *
+ * <p>The estimate starts from a time that the leader has sent (a sample), and advances with the
+ * local monotonic clock. Samples arrive with a delay, so the estimate is slightly behind. Keys
+ * therefore expire late rather than early.
  *
  * <p>Owned by: executor thread.
  */
 final class GroupClock {
   /**
-   * Makes the estimated leader clock run 100 ppm fast (quartz tolerance), so that small lags do not
-   * accumulate.
+   * The estimate of the leader's clock gains 1 ms every 10 s, which is the tolerance of a quartz
+   * clock (100 ppm). This keeps small lags from accumulating.
    */
   private static final long GAIN_DIVISOR = 10_000;
 
-  /** How long a clock sample is preferred over newer samples that arrived with a longer delay. */
+  /**
+   * A new sample that is behind the estimate was probably delayed, so it is ignored. Once the
+   * current sample is older than this, any new sample replaces it.
+   */
   private static final long SAMPLE_LIFE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long NO_SAMPLE = -1;

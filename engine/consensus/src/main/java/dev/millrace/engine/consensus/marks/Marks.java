@@ -95,9 +95,11 @@ final class Marks {
   }
 
   /**
-   * Returns how far the expiry clock is behind the given wall clock time. With linearizable
-   * follower reads, the expiry clock advances only with each {@link Mark}, because a write still in
-   * flight may have extended a TTL.
+   * Returns how far the expiry clock is behind the given wall clock time.
+   *
+   * <p>On a follower that serves linearizable reads, the expiry clock stands still until the next
+   * {@link Mark} arrives. Otherwise the follower could treat a key as expired while a write that
+   * extends its TTL is still in flight.
    */
   long lagMillis(long wallMillis) {
     boolean followsStream = streamMillis != 0 && node.hasFollowerReads() && !node.leads();

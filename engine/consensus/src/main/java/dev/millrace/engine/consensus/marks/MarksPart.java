@@ -85,8 +85,8 @@ public final class MarksPart implements ServerPart {
   }
 
   /**
-   * Applies a {@link Mark} after the current executor loop iteration, once that iteration's Pub/Sub
-   * messages are queued in the reply gate.
+   * Applies a {@link Mark} from the leader. This waits for the end of the current executor loop
+   * iteration, so that the Pub/Sub messages of that iteration are already queued in the reply gate.
    */
   private void receive(String text) {
     Mark mark = Mark.parse(text);
@@ -96,8 +96,8 @@ public final class MarksPart implements ServerPart {
           .executor()
           .execute(() -> {
             now.marks().received(mark);
-            // Refresh the cached clock now. This timestamp may already have been acknowledged to
-            // the leader, so the next reads must use it.
+            // The leader may already have this follower's ACK for the mark. The next reads must
+            // therefore use the mark's time, so refresh the server's cached clock now.
             long _ = now.server().clock().refresh();
           });
     }

@@ -27,8 +27,9 @@ final class Candidacy {
   private long calledInEpoch;
 
   /**
-   * Creates a candidacy whose election request is delayed by {@code turnNanos} per better
-   * candidate.
+   * Creates the candidacy.
+   *
+   * @param turnNanos the head start that this node gives to each better candidate
    */
   Candidacy(
       String name,
@@ -63,8 +64,8 @@ final class Candidacy {
   }
 
   /**
-   * Requests election without delay. Once elected, the node still waits for the old leader's lease
-   * to expire.
+   * Makes this node ask to be elected without the usual delay. Once elected, it still does not lead
+   * until the old leader's lease has expired.
    */
   void hurry() {
     isHurried = true;
@@ -79,8 +80,9 @@ final class Candidacy {
   }
 
   /**
-   * If the recorded leader has this node's name but another address, checks whether a duplicate is
-   * running there.
+   * Checks whether this node was started from a copy of the running leader's directory. That is
+   * possible if the recorded leader has this node's name but another address. The check sends a
+   * handshake to that address.
    */
   void ruleOutTwin(Group told, Message.Hello hello, BiConsumer<Message.Hello, Verdict> then) {
     String address = told.leader().address();
@@ -108,8 +110,9 @@ final class Candidacy {
   }
 
   /**
-   * Returns a proposal that reports this node's offset if a restarted peer has asked for it ({@link
-   * RollCall}); otherwise null. Used when this node cannot be a candidate itself.
+   * Answers a {@link RollCall}, in which a restarted peer asks for this node's offset. Returns the
+   * proposal that reports the offset, or null if there is nothing to report. This is used when this
+   * node cannot be a candidate, because a candidate reports its offset anyway.
    */
   @Nullable Proposal answerRollCall(Group known) {
     boolean isCalled =
@@ -171,15 +174,16 @@ final class Candidacy {
   }
 
   /**
-   * Returns how many {@link #turnNanos} intervals to wait so that another member can try first.
-   * Members are ranked by priority, then offset, then name.
+   * Returns the head start that this node gives to another member, in multiples of {@link
+   * #turnNanos}. Only a better candidate gets one. Candidates are ranked by priority, then offset,
+   * then name.
    */
   private long turnsOf(String other, Group known) {
     Long theirs = known.candidates().get(other);
     int byRank = Long.compare(profiles.of(other).rank(), host.profile().rank());
     if (byRank != 0) {
-      // Wait longer for a follower with a better priority, which may detect the leader's failure
-      // later.
+      // Give a follower with a better priority two turns instead of one, because it may notice the
+      // leader's failure later than this node did.
       boolean mayStand = theirs != null || !other.equals(known.leader().node());
       return byRank < 0 && mayStand ? 2 : 0;
     }

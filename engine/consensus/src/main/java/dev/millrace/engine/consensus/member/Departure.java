@@ -3,10 +3,13 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 
 /**
- * Leaves the group during a graceful shutdown. A leader hands over to a follower. A follower asks
- * to be removed from the in-sync set and keeps sending ACKs meanwhile, so writes need not wait for
- * a timeout. The last remaining member records its final commit offset, so that the voters can
- * detect a later restore from an older disk.
+ * Takes this node out of the consensus group during a graceful shutdown.
+ *
+ * <p>A leader hands over to a follower. A follower asks the leader to remove it from the in-sync
+ * set. It keeps sending ACKs until then, so that writes need not wait for a timeout.
+ *
+ * <p>The last remaining member records its final commit offset with the voters. They can then
+ * detect if that node later returns with an older disk.
  */
 final class Departure {
   private enum Step {

@@ -21,22 +21,26 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FollowerReads implements CommitOffset.Reads {
   /**
-   * The length of a read lease, during which the leader keeps the follower in the in-sync set. A
-   * new leader does not know about the lease. That is safe because it waits for {@code
-   * consensus-timeout}, whose minimum is twice this value.
+   * The length of a read lease. The leader promises to keep the follower in the in-sync set for
+   * this long. A new leader does not know about that promise, but waits for {@code
+   * consensus-timeout} before it serves. The timeout is at least twice this value, so the read
+   * lease has expired by then.
    */
   static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
-   * The batching delay before the next confirmation request, per read beyond the first in the last
-   * batch.
+   * The follower pauses between confirmation requests to collect larger batches. After a batch of n
+   * reads, it pauses for (n - 1) times this value, up to {@link #PAUSE_MAX_NANOS}.
    */
   private static final long PAUSE_PER_READ_NANOS = TimeUnit.MICROSECONDS.toNanos(25);
 
   private static final long PAUSE_MAX_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final long NO_READ = Long.MAX_VALUE;
 
-  /** A sentinel below every real offset, which makes the leader reject the batch of reads. */
+  /**
+   * A value below every real offset. The leader rejects a batch of reads that starts at this
+   * offset.
+   */
   private static final long UNCONFIRMABLE = -1;
 
   private static final String NOT_IN_SYNC = "it is not an in-sync replica of a leader";

@@ -17,7 +17,9 @@ public interface Host {
   /** The end offset of the replication stream. */
   long end();
 
-  /** The fsynced offset; -1 while a restart would not load the AOF. */
+  /**
+   * The fsynced offset. It is -1 as long as the AOF is in a state that a restart would not load.
+   */
   long durable();
 
   /** The replication ID under which the end of the stream was written. */

@@ -15,14 +15,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The in-sync replicas: the nodes that a leader waits for before it acknowledges anything.
  *
- * <p>The leader starts waiting for a node before the voters admit it, and stops only after they
- * remove it. So every electable node has every acknowledged write.
+ * <p>The leader starts waiting for a node's ACKs before the voters add that node to the in-sync
+ * set. It stops only after the voters have removed the node. So every electable node has every
+ * acknowledged write.
  *
  * <p>The leader regularly appends an ACK request (a "mark") to the replication stream. By fsyncing
- * that request, a follower grants the leader a lease. The lease starts when the request was sent,
- * and lasts as long as the follower announced. Without a lease from every member, another node may
- * be the leader, and local reads may be stale. A follower whose disk stalls cannot renew its lease,
- * and is removed as if it were down.
+ * that request, a follower grants a lease: it promises not to replace the leader for a while. The
+ * lease starts at the time the request was sent. The follower states the length in its handshake.
+ *
+ * <p>The leader needs a lease from every member. Otherwise another node may be the leader, and
+ * local reads may be stale. A follower whose disk stalls cannot renew its lease, and is removed as
+ * if it were down.
  *
  * <p>A slow ({@link FollowerPace}) or busy follower is removed only if the remaining nodes are a
  * majority and satisfy {@code min-replicas-to-write}.
@@ -35,8 +38,8 @@ class InSync {
   private static final int MARKS_PER_LEASE = 4;
 
   /**
-   * How long an in-sync replica has to appear as this leader's replica in the Redis Cluster
-   * topology, after cluster creation or an election.
+   * In cluster mode, the cluster topology must show each in-sync replica as a replica of this
+   * leader. This is the grace period for that after an election or the creation of the cluster.
    */
   private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -56,7 +59,8 @@ class InSync {
     String address;
 
     /**
-     * The start of the peer's latest lease; initially, when the leader began waiting for the peer.
+     * The start of the latest lease that the peer has granted. Before the first lease, this is the
+     * time at which the leader began to require the peer's ACKs.
      */
     long since;
 
@@ -68,8 +72,8 @@ class InSync {
     boolean isMember;
 
     /**
-     * The offset that the peer must reach to have all writes acknowledged before it joined or
-     * restarted.
+     * The commit offset at the time the peer joined or restarted. Until the peer reaches it, the
+     * peer may lack acknowledged writes.
      */
     long floor;
 
@@ -83,8 +87,8 @@ class InSync {
     long leasedAt = Long.MIN_VALUE / 2;
 
     /**
-     * Why the peer's removal was last proposed. Never reset, because the proposal may be granted
-     * late.
+     * The reason why the leader last proposed to remove this peer. It is never cleared, because the
+     * voters may still grant that proposal after the peer has recovered.
      */
     Fault fault = Fault.NONE;
 
@@ -342,7 +346,8 @@ class InSync {
   }
 
   private void connect(Peer peer, Follower follower) {
-    // A restarted follower may have been restored from an older disk snapshot.
+    // A restarted follower may have been restored from an older disk snapshot, so it must show
+    // again that it has reached the commit offset.
     if (peer.follower == null || incarnation(peer.follower) != incarnation(follower)) {
       peer.floor = Math.max(committed, beginning);
     }
@@ -478,8 +483,8 @@ class InSync {
         dismissed(peer, group);
       }
     }
-    // Stop waiting for peers whose admission can no longer be granted, because its group version is
-    // stale.
+    // Stop requiring ACKs from a non-member once the voters can no longer admit it. They refuse a
+    // proposal that was made for an older group version.
     peers.removeIf(
         peer -> !peer.isMember && peer.proposedAt != 0 && peer.proposedAt < group.version());
   }
@@ -512,7 +517,9 @@ class InSync {
   }
 
   /**
-   * Whether a silent follower's removal is overdue by a full timeout, implying unreachable voters.
+   * Whether the voters appear to be unreachable. They should remove a silent follower after one
+   * timeout. If that follower is still in the set after two, the leader assumes that it has lost
+   * the quorum.
    */
   boolean isQuorumLost(long now) {
     return peers.stream()

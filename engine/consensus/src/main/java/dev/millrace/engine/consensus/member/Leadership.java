@@ -52,8 +52,9 @@ final class Leadership {
   private boolean quorumLost;
   private long nextCheckpoint;
 
-  // These offsets are compared with other nodes' AOFs, so they are sampled between executor loop
-  // iterations. An fsynced offset could fall inside a transaction, which a restart would discard.
+  // These offsets are sampled between executor loop iterations, so they never fall inside a
+  // transaction, as an fsynced offset can. That matters because they are compared with other nodes'
+  // AOFs, and a restart discards an incomplete transaction.
   private long seenEnd;
   private long lastWrite;
   private long awaited;
@@ -174,8 +175,8 @@ final class Leadership {
   }
 
   /**
-   * Schedules recording the commit offset with the voters. Returns whether their record already
-   * covers the last write.
+   * Makes the leader send its commit offset to the voters as soon as possible. Returns whether the
+   * offset that the voters already have includes the last write.
    */
   boolean recordCommit() {
     nextCheckpoint = 0;
@@ -190,8 +191,9 @@ final class Leadership {
       host.giveUpReplies();
     }
     if (told.version() != group.version()) {
-      // Record the commit offset with the voters now, because a restarted node does not compare
-      // offsets with removed replicas (see RollCall).
+      // The membership has changed, so send the commit offset to the voters now. A restarted node
+      // compares its offset only with the remaining members (see RollCall). A removed replica can
+      // no longer show it that it lacks writes, but the recorded offset can.
       nextCheckpoint = 0;
       host.tickSoon();
     }
@@ -283,9 +285,9 @@ final class Leadership {
     if (under == null) {
       return null;
     }
-    // Hand over only when the whole replication stream is committed, because any node ahead of the
-    // new leader must roll back, even for a PING. Key expiry can keep the stream growing, so after
-    // a deadline settle for drainTo.
+    // Prefer to hand over when the whole replication stream is committed. Otherwise a node could be
+    // ahead of the new leader, if only by a PING, and would have to roll back. But key expiry can
+    // keep the stream growing. So after a deadline, it is enough that drainTo is committed.
     boolean isOverdue = host.nanos() - under.since >= timeout / QUIET_DIVISOR;
     return committedOffset() >= (isOverdue ? under.drainTo : host.end()) ? under.successor : null;
   }

@@ -83,7 +83,7 @@ public class Member implements CommitOffset.Source {
    * Creates the state machine at startup.
    *
    * @param name the group's name
-   * @param timeoutMillis the lease length granted as a follower, and the cap on leases as leader
+   * @param timeoutMillis the lease length that this node grants, and the longest that it accepts
    */
   @SuppressWarnings("this-escape") // Safe: no callback runs before the first tick.
   public Member(String name, long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
@@ -93,7 +93,7 @@ public class Member implements CommitOffset.Source {
     requests = new VoterRequests(voters, host, timeout / POLLS_PER_TIMEOUT, this::onAnswer);
     self = new Affiliation(name, identity, host);
     disk = new DiskWatch(host, 2 * timeout);
-    // A lease granted just before the restart may have used a longer consensus-timeout.
+    // Honor a lease granted before the restart, when consensus-timeout may have been longer.
     long longest = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMillis, identity.leaseMillis()));
     rollCall = new RollCall(name, self, host, timeout);
 
@@ -226,7 +226,7 @@ public class Member implements CommitOffset.Source {
   public final void stay() {
     if (departure != null) {
       departure = null;
-      // The leader readmits this node only on a new connection.
+      // Reconnect, because the leader readmits this node only on a new connection.
       watch.forgetLink();
     }
   }
@@ -306,7 +306,7 @@ public class Member implements CommitOffset.Source {
       return isElected(known) ? null : candidacy.answerRollCall(known);
     }
     if (state != State.STANDING) {
-      // Report the offset now, so that candidates are ranked before the lease expires.
+      // Report the offset early, so that candidates are ranked before the leader's lease ends.
       return watch.isLost() ? candidacy.stand(known) : null;
     }
     boolean isUnanswered = now - Math.max(requests.lastReply(), candidacy.since()) >= 2 * timeout;
@@ -327,7 +327,7 @@ public class Member implements CommitOffset.Source {
         name,
         () -> {
           if (state == State.STANDING) {
-            // The candidate's next proposal was waiting for this reply.
+            // Tick now, because the candidate's next proposal had to wait for this reply.
             host.tickSoon();
           }
         });
@@ -338,8 +338,8 @@ public class Member implements CommitOffset.Source {
   }
 
   /**
-   * Reads the group through the Raft log, with a no-op proposal. A single voter could name an old
-   * leader, and following that leader after a restart would discard committed writes.
+   * Reads the group's state from a quorum of voters, by sending a no-op proposal. A single voter
+   * could name an old leader. A restarted node that followed it would discard committed writes.
    */
   void askQuorum(Consumer<@Nullable Answer> then) {
     requests.propose(new Proposal.Stand(name, self.groupId(), 0, self.node(), host.end()), then);
@@ -378,7 +378,7 @@ public class Member implements CommitOffset.Source {
   }
 
   private void learn(Group told, String formerLeader) {
-    // A leader skips this check: its next handshake as a follower reports its commit offset.
+    // A deposed leader skips this check, because its successor checks it in the handshake.
     if (leadership == null && holdsBypassedWrites(told)) {
       if (state != State.SEARCHING) {
         host.await();
@@ -428,7 +428,7 @@ public class Member implements CommitOffset.Source {
     return disk.isBad();
   }
 
-  /** Whether this node has every acknowledged write, and could serve. */
+  /** Whether this node has every acknowledged write and is healthy enough to lead. */
   boolean mayLead(Group told) {
     boolean isFit = host.mayBePromoted() && (!hasBadDisk() || told.members().size() == 1);
     return isFit && departure == null && isMemberOf(told) && hasCommitted(told);
@@ -471,7 +471,7 @@ public class Member implements CommitOffset.Source {
   private void becomeCandidate(String reason) {
     if (state != State.STANDING) {
       host.await();
-      // The old leader's lease began no later than the last data received from that leader.
+      // Wait for the old leader's lease to end. Count it from the last data that leader sent.
       candidacy.begin(host.lastHeard() + promise(timeout));
       enter(State.STANDING, reason);
     }
@@ -499,7 +499,7 @@ public class Member implements CommitOffset.Source {
     group = null;
     String id = told == null ? self.groupId() : told.id();
     long epoch = told == null ? self.identity().epoch() : told.epoch();
-    // Voters that have lost state may reuse an epoch.
+    // Voters that lost their state may reuse the epoch in which this node resigned. Allow that.
     resignedEpoch = Math.min(resignedEpoch, epoch);
     requests.propose(new Proposal.Lead(name, id, epoch + 1, self.asLeader(), true), _ -> {});
   }
@@ -532,7 +532,7 @@ public class Member implements CommitOffset.Source {
               + " MILLRACE CONSENSUS TAKEOVER FORCE");
     }
     if (leader.node().equals(self.node())) {
-      // This node led before a restart or resignation, unless its directory was copied.
+      // Either this node was the last leader, or it runs on a copy of that leader's directory.
       becomeCandidate("This node was the last leader, and is now a candidate");
       candidacy.ruleOutTwin(told, watch.hello(told), this::refused);
       return;

@@ -19,8 +19,9 @@ public sealed interface Message {
    * The handshake of every replication link. Identifies the follower and the expected leader.
    *
    * @param leader the name of the expected leader
-   * @param leaseMillis how long after each contact the follower promises not to replace the leader
-   * @param committed the highest offset that the follower knows to be acknowledged
+   * @param leaseMillis the lease length: after each contact, the follower will not replace the
+   *     leader for this long
+   * @param committed the highest commit offset known to the follower
    * @param profile the follower's properties; the other followers need them too, so they also
    *     receive this message
    */

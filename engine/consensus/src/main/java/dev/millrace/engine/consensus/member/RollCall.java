@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * Prevents a restarted node from leading while another in-sync replica may have more data.
  *
  * <p>A restarted node cannot tell whether its disk was restored from a recent snapshot. The voters
- * cannot tell either, because their commit offset lags slightly. So unless a leader has confirmed
- * its data, the node asks all other members for their offsets (a roll call). It leads only if none
- * is ahead.
+ * cannot tell either, because the commit offset that they store is slightly behind. So the node
+ * asks all other members for their offsets (a roll call), and leads only if none is ahead. It skips
+ * this if a leader has confirmed that the node has every acknowledged write.
  *
- * <p>If a member stays unreachable, the node leads after a long wait. The voters record the absent
- * member, so that it does not roll back automatically when it returns.
+ * <p>If a member stays unreachable, the node leads after a long wait. The voters record which
+ * member was absent. When that member returns, it keeps any extra writes instead of rolling back.
  */
 final class RollCall {
   private static final int PATIENCE_TIMEOUTS = 30;
@@ -27,7 +27,10 @@ final class RollCall {
 
   private enum Step {
     CALLING,
-    /** This node has told the voters that it stopped waiting for the other members. */
+    /**
+     * The roll call has timed out. This node has told the voters that it stands for election
+     * anyway.
+     */
     BYPASSING,
     /** This node's disk is known to be up to date. */
     CONFIRMED
@@ -49,8 +52,8 @@ final class RollCall {
   private final Set<String> called = new HashSet<>();
 
   /**
-   * The group as read through the Raft log. A single voter could still return outdated offset
-   * reports.
+   * The group's state from the reply to the latest proposal, which went through the Raft log. Polls
+   * are not used, because a single voter could return outdated offsets.
    */
   private @Nullable Group latest;
 
@@ -62,7 +65,10 @@ final class RollCall {
     epochAtStart = self.identity().epoch();
   }
 
-  /** Ends the check: this node has every acknowledged write, or must catch up anyway to rejoin. */
+  /**
+   * Marks the roll call as unnecessary. Either this node has every acknowledged write, or it is
+   * outside the in-sync set and must catch up before it can be elected.
+   */
   void confirm() {
     step = Step.CONFIRMED;
   }
@@ -90,8 +96,9 @@ final class RollCall {
   }
 
   /**
-   * Returns the offset to report to the voters. Data from an earlier epoch is capped at the commit
-   * offset, because the group may have rolled back the rest.
+   * Returns the offset to report to the voters, normally the end of the replication stream. If this
+   * node restarted with data from an earlier epoch, it reports at most the commit offset. The other
+   * nodes may have rolled back everything after that offset.
    */
   long offset(Group known) {
     boolean isOld = isNeeded(known) && epochAtStart < known.epoch();
@@ -115,7 +122,7 @@ final class RollCall {
     }
     for (String other : others(known)) {
       if (!called.contains(other)) {
-        // Erase the member's earlier report in this epoch, which is stale.
+        // Ask this member for a fresh offset by erasing any earlier report, which may be stale.
         return new Proposal.Stand(name, known.id(), epoch, other, Group.UNREPORTED);
       }
     }
@@ -131,7 +138,8 @@ final class RollCall {
   private boolean hasTimedOut(Group known, long now) {
     List<String> awaited = awaited(known);
     List<String> addresses = awaited.stream().map(node -> known.members().get(node)).toList();
-    // Wait twice as long if another member has more data, so that its own wait ends first.
+    // Wait twice as long if another member has more data. That member then times out first and
+    // stands for election before this node.
     boolean isBehind = awaited.stream().anyMatch(other -> known.reported(other) > offset(known));
     long patience = Math.min(PATIENCE_TIMEOUTS * timeout, PATIENCE_MAX_NANOS) * (isBehind ? 2 : 1);
     if (now - since >= patience) {

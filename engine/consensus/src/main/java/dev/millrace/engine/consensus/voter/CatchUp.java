@@ -84,8 +84,8 @@ final class CatchUp {
     }
     VoterReport leader = VoterReport.leaderOf(others);
     if (leader != null) {
-      // Compare the applied index: applied entries are committed, so they cannot be leftovers of an
-      // older term.
+      // Use this voter's applied index, not its last index. Its log may end with uncommitted
+      // entries of an older term, whereas applied entries are always committed.
       return leader.lastIndex() >= 0 && own.appliedIndex() >= leader.lastIndex();
     }
     List<VoterReport> reachable = others.stream().filter(VoterReport::isReachable).toList();
@@ -95,9 +95,9 @@ final class CatchUp {
   }
 
   /**
-   * Whether this voter has recovered any lost log entries. The target is the last index in the
-   * first report from the current leader. The target is fixed because, under steady load, the voter
-   * might never reach the leader's newest entry.
+   * Whether this voter has caught up after possibly losing Raft log entries. It must reach the last
+   * index that the current leader had in its first report. Later reports do not raise that target,
+   * because under steady load the voter might never reach the leader's newest entry.
    */
   boolean hasWhatItLost(VoterReport own, @Nullable VoterReport leader) {
     if (leader == null) {

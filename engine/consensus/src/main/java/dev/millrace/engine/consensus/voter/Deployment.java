@@ -28,7 +28,10 @@ final class Deployment {
   enum Membership {
     OURS,
     FOREIGN,
-    /** Not known yet. The next reply from the caller's address will decide. */
+    /**
+     * The caller is not verified yet. This voter must first call it back and compare the deployment
+     * ID in the reply.
+     */
     UNVERIFIED
   }
 
@@ -69,8 +72,9 @@ final class Deployment {
       return own.equals(id) ? Membership.OURS : Membership.FOREIGN;
     }
     String reported = caller == null ? null : reportedIds.get(caller);
-    // Accept a listed voter that has not replied yet, so that an upgrade keeps its quorum even if
-    // that voter's host name does not resolve here.
+    // A known voter may not have been called back yet. Accept it if neither side has an ID. Its
+    // host name may not resolve on this machine, and rejecting it could cost the quorum during an
+    // upgrade.
     boolean isOurs =
         reported == null
             ? own.equals(id) && (caller == null || listed.contains(caller))
@@ -102,7 +106,8 @@ final class Deployment {
     if (!id().equals(NO_ID)) {
       return id();
     }
-    // Never adopt another voter's ID, because that address may be held by a different deployment.
+    // Generate an ID only if no other voter has one. Never copy another voter's ID, because the
+    // voter at that address may belong to a different deployment.
     boolean isFirst = replying.stream().map(reportedIds::get).allMatch(NO_ID::equals);
     return isFirst ? UUID.randomUUID().toString() : null;
   }

@@ -42,7 +42,10 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
    */
   private static final Set<String> QUERIES = Set.of(GROUP_INFO, "groupList");
 
-  /** The first call to a voter that is being added, which may not know the caller yet. */
+  /**
+   * The first gRPC method that is called on a voter being added. The new voter may not know the
+   * caller yet, so it accepts this call as long as it has no deployment ID.
+   */
   private static final String INTRODUCTION = "groupManagement";
 
   private final ReplicaOf self;
@@ -72,7 +75,8 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
           }
         };
     return new SimpleForwardingServerCallListener<>(next.startCall(signed, headers)) {
-      // Null until the first message, which names the addressee.
+      // The result of checking this call. It is null until the first message arrives, because only
+      // a message says which voter the call is meant for.
       private @Nullable Status verdict;
 
       @Override
@@ -139,7 +143,10 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
         next.newCall(method, options), GROUP_INFO.equals(method.getBareMethodName()));
   }
 
-  /** Verifies the sender of each reply, because earlier releases also serve misaddressed calls. */
+  /**
+   * Checks that each reply comes from the voter that was called. A voter of an earlier release also
+   * replies to calls that are meant for another voter.
+   */
   private final class OutgoingCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
     private final boolean isProbe;
     private volatile @Nullable ReplicaOf addressee;

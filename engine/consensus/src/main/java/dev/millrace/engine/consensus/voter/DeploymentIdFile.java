@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the committed deployment ID in its own file. The copy in the Raft log is not enough: a
- * restarted voter applies the log only after a leader has called, and needs the ID to verify that
- * call.
+ * Stores the committed deployment ID in its own file. The ID is in the Raft log too, but a
+ * restarted voter applies that log only after the first call from a Raft leader. The voter needs
+ * the ID earlier, to verify that call.
  */
 final class DeploymentIdFile {
   /**

@@ -42,8 +42,8 @@ final class EarlierVoters {
   }
 
   /**
-   * Rechecks which voters run an old release. Does nothing if none is known and no unauthenticated
-   * call has arrived.
+   * Checks again which voters run an old release. The check runs only if such a voter is known, or
+   * if an unauthenticated call has arrived.
    */
   void refresh() {
     if (!wasAsked && addresses.isEmpty()) {

@@ -20,7 +20,8 @@ final class OtherVoters {
       return false;
     }
     try (VoterConnection open = VoterConnection.to(other, around)) {
-      // The extra argument makes a current release reply at once, with a different error.
+      // An earlier release replies "unknown subcommand". The extra "?" makes a current release fail
+      // at once with a different error, instead of collecting the status.
       return open.askForLine("VOTER", "STATUS", "?").startsWith("-ERR unknown subcommand");
     } catch (IOException notThere) {
       return false;

@@ -289,8 +289,9 @@ final class RaftVoters implements AutoCloseable {
   }
 
   /**
-   * Changes the membership by compare-and-set against {@code from}. The local view may be stale or
-   * uncommitted, so even an apparent no-op goes to the leader.
+   * Asks the Raft leader to change the voter list, provided that the list still equals {@code
+   * from}. The request is sent even if both lists are equal, because this voter's own list may be
+   * stale or uncommitted.
    */
   private static void change(RaftClient by, List<ReplicaOf> from, List<ReplicaOf> to)
       throws IOException {

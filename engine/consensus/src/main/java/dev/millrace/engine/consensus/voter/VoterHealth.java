@@ -29,8 +29,8 @@ final class VoterHealth implements AutoCloseable {
   private static final int POLLS_SKIPPED_WHILE_HEALTHY = 4;
 
   /**
-   * How long a voter counts as up to date without a Raft leader. This outlasts an election, so that
-   * clients do not notice elections.
+   * How long a voter still counts as up to date after it has lost its Raft leader. This is longer
+   * than a Raft election takes, so clients do not notice elections.
    */
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 

@@ -54,8 +54,8 @@ public final class Comparisons implements AutoCloseable {
   }
 
   /**
-   * Evaluates a comparison in a path filter. Ordering applies only between two numbers, two strings
-   * or two booleans.
+   * Evaluates a comparison in a JSONPath filter. Less-than and greater-than can be true only for
+   * two numbers, two strings or two booleans.
    */
   boolean holds(Step.Type operator, Document one, int value, Document other, int otherValue) {
     Kind kind = one.kind(value);

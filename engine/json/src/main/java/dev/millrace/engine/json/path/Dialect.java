@@ -4,9 +4,11 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.keyspace.JsonDialect;
 
 /**
- * Tracks whose semantics the running command follows: RedisJSON's or valkey-json's. Code consults
- * this class wherever the modules differ. A command that hits such a difference is not propagated
- * verbatim, and fails if its source module is unknown.
+ * Tracks whether the running command must behave as in RedisJSON or as in valkey-json. The code
+ * asks this class at each point where the two modules differ.
+ *
+ * <p>A command that reaches such a point is rewritten for replication. If the command is replayed
+ * and it is unknown which module wrote it, the command fails instead.
  *
  * <p>Owned by: executor thread.
  */
@@ -44,14 +46,18 @@ public final class Dialect {
     isPortable = false;
   }
 
-  /** Selects the Redis dialect, because valkey-json rejects this form of the command. */
+  /**
+   * Switches to the Redis dialect. Call this for syntax that valkey-json rejects, because such a
+   * command cannot have come from valkey-json.
+   */
   public void onlyRedis() {
     current = JsonDialect.REDIS;
     isPortable = false;
   }
 
   /**
-   * Returns the dialect to follow at a point where the JSON modules differ.
+   * Returns the dialect to follow, and marks the command as non-portable. Call this wherever the
+   * JSON modules behave differently.
    *
    * @throws CommandError if the dialect is unknown
    */

@@ -138,7 +138,10 @@ public final class Matches implements AutoCloseable {
     return ROOT;
   }
 
-  /** Sets the match limit high enough for every value of the document to match once. */
+  /**
+   * Sets the maximum number of matches from the document's size. A path that matches every value
+   * once stays within that limit.
+   */
   void limitFor(Document document) {
     limit = Math.max(LIMIT_MIN, document.length() / 2);
   }

@@ -376,8 +376,8 @@ public final class PathParser implements AutoCloseable {
         if (peek() == '\'' && "u/\"".indexOf(letter) >= 0) {
           dialect.refuseValkey("this escape between single quotes");
         }
-        // An escaped backslash inside a filter needs no check, because every RedisJSON version
-        // decodes it.
+        // RedisJSON before 8.6 does not decode an escaped quote or backslash, so check the source
+        // version. The exception is a backslash inside a filter, which every version decodes.
         if (letter == peek() || (letter == '\\' && nesting == 0)) {
           dialect.requireDecodedEscapes();
         }

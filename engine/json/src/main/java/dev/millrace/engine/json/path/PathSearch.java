@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PathSearch implements AutoCloseable {
 
-  /** Which module's semantics apply to a filter condition. */
+  /** Selects whether a JSONPath filter is evaluated as in RedisJSON or as in valkey-json. */
   enum Rules {
     REDIS,
     VALKEY_ELEMENT,
@@ -239,7 +239,8 @@ public final class PathSearch implements AutoCloseable {
     if (rules == Rules.VALKEY_SELF
         && term.first == null
         && document.kind(matches.valueOf(node)) == Kind.OBJECT) {
-      // In valkey-json, a bare @ here means the member with the empty name.
+      // When valkey-json applies a filter to an object, a bare @ means the member named "", not the
+      // object itself.
       name(0, PathParser.EMPTY_NAME.length(), null, node);
     } else if (rules != Rules.VALKEY_SELF || term.first == null || term.first.next == null) {
       follow(term.first, node);

@@ -46,14 +46,17 @@ final class Step {
   @Nullable Step next;
 
   /**
-   * Depending on the type: an array index, a slice's start, or the position of a name (with its
-   * colon) or literal in the parser's buffer.
+   * For INDEX, this is the array index. For SLICE, it is the start index. For NAME and LITERAL, it
+   * is the position of the text in the parser's buffer. A name is stored there with its colon.
    */
   int from;
 
   int to;
   int stride;
 
-  /** For a ROOT operand: the ID of the search whose results are cached at {@code [from, to)}. */
+  /**
+   * A filter operand that starts with {@code $} is evaluated once per search. Its results are
+   * cached at {@code [from, to)}, and this is the ID of the search that cached them.
+   */
   long search;
 }

@@ -7,9 +7,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates a path with valkey-json's semantics. In valkey-json, a selector <i>fails</i> if it
- * cannot apply to its value, and that aborts any enclosing union of indexes. The methods return
- * false for such a failure.
+ * Evaluates a JSON path as valkey-json does. In valkey-json, a selector <i>fails</i> if it cannot
+ * be applied to a value. Within a union of indexes such as {@code [0,1,2]}, a failure skips the
+ * remaining indexes. The methods return false to report such a failure.
  *
  * <p>Owned by: executor thread.
  */

@@ -19,8 +19,8 @@ public final class Cbor {
   private static final int TAG = 6;
 
   /**
-   * If an item's low five bits are at least this value, they give the size of an argument that
-   * follows.
+   * The low five bits of a CBOR item's first byte hold a small argument directly. From this value
+   * on, they instead encode the size of an argument in the following bytes.
    */
   private static final int ARGUMENT_FOLLOWS = 24;
 

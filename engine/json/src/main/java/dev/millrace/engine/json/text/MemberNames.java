@@ -14,8 +14,8 @@ final class MemberNames implements AutoCloseable {
   private static final int LENGTH = 2;
 
   /**
-   * Column: for a name's first occurrence, the row of its last occurrence; {@link #NONE} for
-   * duplicates.
+   * The column that says which value to keep. For the first occurrence of a name, it holds the row
+   * of the last occurrence. For each later occurrence, it holds {@link #NONE}.
    */
   private static final int WINNER = 3;
 

@@ -26,7 +26,10 @@ final class Handovers {
     this.orders = orders;
   }
 
-  /** Requests a handover if one is possible; returns true while the reply is pending. */
+  /**
+   * Sends FAILOVER to the master, if that is possible and has not been done yet. Returns true while
+   * the reply is pending.
+   */
   boolean isOpen(Master master, Failover failover) {
     boolean isPossible = failover.isForced && !master.isDown && !master.link.isBroken();
     if (failover.handover == Handover.NOT_ASKED) {
@@ -102,8 +105,9 @@ final class Handovers {
   }
 
   /**
-   * Whether the old master may be demoted without waiting for its next INFO. After a restart it may
-   * hold unrelated keys, so this is safe only if it backs up a dataset before replacing it.
+   * Whether the old master may be made a replica without waiting for its next INFO. That replaces
+   * its dataset, and a restarted server may hold unrelated keys. So a restarted server qualifies
+   * only if it backs up its dataset first.
    */
   private static boolean mayConvertAtOnce(Master master) {
     return master.restart == null || master.report.origin().savesReplacedData();

@@ -15,7 +15,10 @@ record History(String id, long offset, String formerId, long formerEnd) {
     return !id.isEmpty();
   }
 
-  /** The offset up to which this history is shared with another; -1 if they are unrelated. */
+  /**
+   * Returns how far this server has got in the other replication history, as an offset. Returns -1
+   * if the two histories are unrelated.
+   */
   long commonWith(History other) {
     if (id.equals(other.id)) {
       return offset;

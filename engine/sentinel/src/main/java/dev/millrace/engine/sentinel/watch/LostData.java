@@ -47,8 +47,8 @@ final class LostData {
     if (replica.isDown || !holdsOld || now.history().continues(its.history())) {
       return false;
     }
-    // Unknown replication IDs mean that the data is lost. The exception is a Redis or Valkey AOF,
-    // which preserves the data but not the IDs.
+    // If the restarted master shares no replication ID with the replica, it has lost its data. That
+    // does not hold for Redis or Valkey with an AOF, which restores the data but not the IDs.
     boolean losesIds =
         now.origin().mayHaveLostIds() && !(now.isMillrace() && master.lastRecognized.isMillrace());
     if (!losesIds && its.keys() > 0 && Collections.disjoint(now.historyIds(), its.historyIds())) {

@@ -40,8 +40,9 @@ final class Master extends Server {
   @Nullable Failover failover;
 
   /**
-   * When any Sentinel last started a failover. {@link #delayLoggedFor} copies this value, so that
-   * the retry delay is logged only once.
+   * The time at which this or another Sentinel last started a failover. The next attempt must wait,
+   * and that wait is logged only once: {@link #delayLoggedFor} holds the value for which it was
+   * logged.
    */
   long failoverAt = Clock.NEVER;
 

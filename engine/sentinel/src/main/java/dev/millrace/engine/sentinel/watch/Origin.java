@@ -43,8 +43,8 @@ record Origin(
         mayBeFromDisk,
         !"0".equals(fields.get("aof_enabled")) || !fields.containsKey("rdb_last_load_keys_loaded"),
         uptime == null ? -1 : Numbers.leading(uptime) * 1000,
-        // A single replication ID means that no AOF was loaded, because Millrace adds an ID when it
-        // loads one.
+        // Millrace adds a replication ID whenever it loads an AOF. So a server with only one ID and
+        // no keys from an RDB has started empty.
         !mayBeFromDisk || (loadedNoRdb && ids == 1),
         Numbers.leading(fields.getOrDefault("repl_keep_replaced_datasets", "")) > 0,
         ids > IDS_IN_INFO,

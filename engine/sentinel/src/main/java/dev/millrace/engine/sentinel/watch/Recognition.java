@@ -8,7 +8,7 @@ import dev.millrace.engine.sentinel.watch.World.Level;
  * Addresses get reused, and turning an unrelated server into a replica would destroy its data.
  */
 final class Recognition {
-  /** For how long after a failover clients are assumed to try the old address. */
+  /** Clients are assumed to keep using the old master's address for this long after a failover. */
   private static final long STALE_CLIENTS_MILLIS = 10_000;
 
   private final Names names;
@@ -34,9 +34,10 @@ final class Recognition {
     } else if (hasOnlyStrayWrites(server)
         && server.report.origin().savesReplacedData()
         && !replicatesElsewhere(server)) {
-      // Accept the server so that it gets demoted; otherwise stale clients would keep writing to
-      // it. This is safe only because it backs up its data, which might be another application's.
-      // Do not record its replication IDs, which are unrelated to the master's.
+      // This server started empty at the old master's address, and clients with that stale address
+      // are writing to it. Accept it, so that it is made a replica. Its data might be another
+      // application's, so this is safe only because it makes a backup first. Do not record its
+      // replication IDs, which are unrelated to the master's.
       server.kinship = Kinship.OURS;
     } else {
       server.kinship = server.master().lineage.isKnown() ? Kinship.UNRELATED : Kinship.UNKNOWN;
@@ -69,9 +70,10 @@ final class Recognition {
   }
 
   /**
-   * Whether this server is the master announced to clients, and therefore trusted by definition.
-   * Once replication IDs are known, there are two exceptions. A restarted master must first be
-   * checked by {@link LostData}. A non-empty master must not be down or in a failover.
+   * Whether this server is trusted simply because it is the master that this Sentinel announces to
+   * clients. There are two exceptions, which apply once the master's replication IDs are known. A
+   * restarted master is not trusted until {@link LostData} has checked it. A master with keys is
+   * not trusted while it is down or being failed over.
    */
   private static boolean isAnnouncedMaster(Server server) {
     return server instanceof Master master
@@ -82,8 +84,9 @@ final class Recognition {
   }
 
   /**
-   * Whether the server started empty at the former master's address while clients were still using
-   * that address.
+   * Whether the server's keys probably come from clients that mistook it for the master. That is
+   * assumed if it started empty at the former master's address while clients were still using that
+   * address.
    */
   private static boolean hasOnlyStrayWrites(Server server) {
     Origin origin = server.report.origin();
@@ -99,8 +102,9 @@ final class Recognition {
     if (follows(server, master.address) || follows(server, master.currentAddress())) {
       return true;
     }
-    // Accept a server that follows one of our replicas only while its link is down. With the link
-    // up, it would already have been recognized by its replication ID.
+    // The server may be configured to follow one of our replicas. That counts only while its
+    // replication link is down. If it were really connected to our replica, its replication ID
+    // would already have identified it.
     return !server.report.following().isLinkUp()
         && master.replicas.stream()
             .anyMatch(one -> one.kinship != Kinship.UNRELATED && follows(server, one.address));
@@ -131,8 +135,9 @@ final class Recognition {
   }
 
   /**
-   * Whether a key count lies between the server's previous count and the master's count, give or
-   * take a factor of 2. A count of -1 means unknown.
+   * Whether a restarted server has a plausible number of keys. The references are its own previous
+   * count and the master's count. It must have at least half of the smaller count, and at most
+   * twice the larger. A count of -1 means unknown.
    */
   private static boolean hasPlausibleSize(long keys, long own, long masters) {
     long fewest = own < 0 || masters < 0 ? Math.max(own, masters) : Math.min(own, masters);

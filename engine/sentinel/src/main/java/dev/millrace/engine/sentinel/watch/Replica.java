@@ -43,7 +43,7 @@ final class Replica extends Server {
   Turn turn = Turn.NOT_YET;
   long turnSentAt = Clock.NEVER;
 
-  /** When this Sentinel stopped announcing this address as the master. */
+  /** For a former master, the time at which this Sentinel stopped directing clients to it. */
   long announcedUntil = Clock.NEVER;
 
   /** When this replica last reported a change of master. */

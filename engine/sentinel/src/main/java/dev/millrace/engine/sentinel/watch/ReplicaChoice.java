@@ -21,8 +21,8 @@ final class ReplicaChoice {
   private static final int MAX_LINK_DOWN_PERIODS = 10;
 
   /**
-   * Reported ages above this value mean "unknown": such a replica reports the Unix time as its
-   * data's age.
+   * A replica that does not know the age of its data reports the current Unix time as the age. So
+   * any age above this value means "unknown".
    */
   private static final long UNBOUNDED_MILLIS = 1_000_000_000_000L;
 
@@ -78,7 +78,10 @@ final class ReplicaChoice {
             : "; wait until it has caught up, or send it REPLICAOF NO ONE to discard the writes that it lacks");
   }
 
-  /** Whether the replica's lag exceeds the allowed disconnection time, even if its link was up. */
+  /**
+   * Whether the replica's data is too old for a promotion. A connected replica may lag by only as
+   * much time as a replica may be disconnected.
+   */
   private boolean isTooOld(Replica replica) {
     Master master = replica.master();
     if (master.role == Role.REPLICA) {
@@ -106,15 +109,16 @@ final class ReplicaChoice {
   private boolean wasAwayTooLong(Replica replica) {
     Master master = replica.master();
     long downTime = master.isDown ? clock.since(master.downSince) : 0;
-    // If the master has become a replica, waiting for it to recover is pointless.
+    // Apply no limit if the master has itself become a replica. It will not recover by itself, so
+    // rejecting its replicas would gain nothing.
     return master.role != Role.REPLICA
         && replica.report.linkDownMillis()
             > downTime + master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
   }
 
   /**
-   * Whether the replica may lack all of the current master's writes, not just the latest. Promoting
-   * such a replica would discard those writes when the master returns.
+   * Whether the replica may never have synced with the current master. Promoting such a replica
+   * would discard all of that master's writes when the master returns, not just the latest ones.
    */
   private static boolean isStale(Replica replica) {
     Master master = replica.master();
@@ -125,8 +129,8 @@ final class ReplicaChoice {
     if (replica.role == Role.MASTER || (report.keys() == 0 && master.lastRecognized.keys() > 0)) {
       return true;
     }
-    // Allow for a replica that was connected until the last failover and has not synced with the
-    // new master yet.
+    // The replica may have been connected until the last failover, and just not have synced with
+    // the new master yet. Such a replica does not count as stale.
     boolean hasLostItsLink =
         !report.following().isLinkUp()
             && report.linkDownMillis() >= 0
@@ -148,14 +152,15 @@ final class ReplicaChoice {
         && clock.since(replica.link.availableAt) <= ping
         && replica.report.following().priority() != 0
         && clock.since(replica.reportedAt) <= report
-        // Keep a long-disconnected replica if it reports its data's age, because an operator may
-        // accept the loss.
+        // Drop a replica that was disconnected for too long, unless it reports the age of its data.
+        // An operator may then accept the loss and force a failover to it.
         && (replica.report.following().age() != Following.Age.UNKNOWN || !wasAwayTooLong(replica));
   }
 
   /**
-   * Returns the replication history in which to compare offsets. This is the master's last history
-   * if any candidate shares it, otherwise the candidates' most common history.
+   * Chooses one replication history for ranking the candidates, because offsets of different
+   * histories are not comparable. It is the master's last history if any candidate shares that.
+   * Otherwise it is the history that most candidates have.
    */
   private static History history(Master master, List<Replica> candidates) {
     Restart restart = master.restart;

@@ -61,10 +61,13 @@ final class Reports {
     }
   }
 
-  /** Reconnects to resolve the replica's host name again, because it may have a new address. */
+  /**
+   * Called when an unrelated server replies at a replica's address. The real replica may have
+   * moved, so this closes the link. Reconnecting resolves the host name again.
+   */
   private static void resolveAgain(Server server, long reportedBefore) {
     boolean hasName = IpText.of(server.address.host()).isEmpty();
-    // Skip a connection's first INFO reply, to avoid reconnecting every second.
+    // Do not close the link on its first INFO reply, or this Sentinel would reconnect every second.
     if (hasName && reportedBefore >= server.link.triedAt) {
       server.link.close();
     }

@@ -8,8 +8,8 @@ abstract sealed class Server extends Instance permits Master, Replica {
    */
   enum Kinship {
     /**
-     * No INFO reply has arrived on this connection yet, or no replication IDs are known for
-     * comparison.
+     * The server is not identified yet. Either it has not replied to INFO on this connection, or
+     * this Sentinel does not know the master's replication IDs.
      */
     UNKNOWN,
     OURS,
@@ -20,7 +20,10 @@ abstract sealed class Server extends Instance permits Master, Replica {
 
   Kinship kinship = Kinship.UNKNOWN;
 
-  /** The last INFO report from this address that {@link Recognition} verified as our server's. */
+  /**
+   * The last INFO report in which {@link Recognition} identified this server as the master or one
+   * of its replicas.
+   */
   InfoReport lastRecognized = InfoReport.NONE;
 
   /** The time of the last INFO reply. */
