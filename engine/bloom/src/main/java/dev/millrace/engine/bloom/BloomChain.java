@@ -125,16 +125,16 @@ final class BloomChain {
   }
 
   /**
-   * The size of a sub-filter's bit array in bytes. {@link #shorten} reduces the size during lazy
-   * freeing.
+   * The size of a sub-filter's bit array in bytes. The size shrinks while a deleted filter is freed
+   * step by step: see {@link #shorten}.
    */
   static long arrayBytes(long chain, int index) {
     return bits(chain, index) / 8;
   }
 
   /**
-   * Records a bit array's remaining size after its tail was freed. A size of 0 removes the
-   * sub-filter, which must be the last.
+   * Records the new size of a bit array, after lazy freeing has released the array's end. A size of
+   * 0 removes the sub-filter, and is allowed only for the last sub-filter.
    */
   static void shorten(long chain, int index, long bytes) {
     Memory.putLong(filter(chain, index) + BITS, bytes * 8);
@@ -213,7 +213,7 @@ final class BloomChain {
    */
   static long grow(SlabAllocator memory, long chain) {
     int last = filters(chain) - 1;
-    // A loaded filter may have an expansion of 0.
+    // Use a growth factor of at least 1, because a loaded filter may specify 0.
     int growth = Math.max(1, growth(chain));
     long capacity =
         Math.multiplyHigh(capacity(chain, last), growth) != 0

@@ -229,10 +229,14 @@ public final class BloomCommands implements CommandGroup {
   }
 
   /**
-   * Creates a filter implicitly, on a server that skipped unsupported filters while loading. A
-   * replayed add to a missing key is refused: the key may be a skipped filter, and a partial filter
-   * would give false negatives. A client's add is therefore propagated with an explicit BF.RESERVE
-   * before it.
+   * Creates the filter for an add to a missing key, on a server that skipped unsupported filters
+   * while loading.
+   *
+   * <p>An add from the AOF or a master is refused, because the missing key may be one of the
+   * skipped filters. A new filter would lack the earlier items and give false negatives.
+   *
+   * <p>An add from a client is allowed. It is propagated with a BF.RESERVE before it, so that the
+   * key exists when the add is replayed.
    */
   private long createBesideSkipped(Call call) {
     if (call.isReplayed()) {

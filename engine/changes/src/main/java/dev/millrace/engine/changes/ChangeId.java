@@ -6,11 +6,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ID of an entry of the change stream.
+ * The ID of an entry of the change stream, written as {@code offset-sequence}.
  *
  * @param offset where the change begins in the replication stream; 0 for a snapshot entry
- * @param sequence a {@link HistoryTags history tag}, a position in a {@link Snapshot}, or 0 in an
- *     ID that names only an offset
+ * @param sequence for a change, a tag derived from the replication ID (see {@link HistoryTags}).
+ *     For a snapshot entry, its position in the {@link Snapshot}. It is 0 if the ID gives only an
+ *     offset.
  */
 record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
   /** The lowest ID. It sorts before all snapshot entries and all changes. */
@@ -51,8 +52,7 @@ record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
   }
 
   /**
-   * The replication offset from which to read the changes with IDs greater than or equal to this
-   * ID.
+   * Where to start reading the replication stream to get the changes from this ID on, inclusive.
    */
   long firstFrom() {
     return HistoryTags.distanceFromTag(sequence) > 0 ? offset + 1 : offset;

@@ -38,7 +38,9 @@ final class ChangeLog implements AutoCloseable {
 
   static final long NO_TRANSACTION = -1;
 
-  /** The database number while the preceding SELECT has not been searched for yet. */
+  /**
+   * A placeholder for the database number, used until the AOF is searched for the preceding SELECT.
+   */
   private static final int UNKNOWN = -2;
 
   private static final int PLACES_MAX = 4096;
@@ -54,9 +56,10 @@ final class ChangeLog implements AutoCloseable {
     /**
      * Called once per change.
      *
-     * @param offset its start in the replication stream
-     * @param database {@link #NOT_SAID} on a replica whose AOF does not reach back to a SELECT
-     * @param transaction the start offset of its transaction, or {@link #NO_TRANSACTION}
+     * @param offset where the change starts in the replication stream
+     * @param database the database that was changed. On a replica this is {@link #NOT_SAID} if the
+     *     preceding SELECT is not in the AOF.
+     * @param transaction the start offset of the enclosing transaction, or {@link #NO_TRANSACTION}
      * @param migration null unless a slot migration made the change
      */
     void change(
@@ -70,9 +73,7 @@ final class ChangeLog implements AutoCloseable {
 
   /** The parser state needed to resume reading at an offset. */
   private record Place(int database, long transaction, @Nullable MigrationLabel migration) {
-    /**
-     * Creates the state for the start of a segment. A segment never starts inside a transaction.
-     */
+    /** Creates the parser state for the start of a segment, where no transaction is ever open. */
     Place(int database) {
       this(database, NO_TRANSACTION, null);
     }
@@ -183,7 +184,7 @@ final class ChangeLog implements AutoCloseable {
     }
     SegmentPiece piece;
     do {
-      // The source briefly returns null while a segment is being rolled.
+      // Retry on null, which is returned briefly while the AOF moves on to a new segment.
       piece = open.next(Math.min(CHUNK_BYTES, end - fed));
     } while (piece == null);
     int length = (int) piece.bytes();
@@ -259,7 +260,8 @@ final class ChangeLog implements AutoCloseable {
   private void takeLabel(Request request) {
     migration = MigrationLabel.of(request);
     if (migration != null && !migration.isOfTransaction(request)) {
-      // Not a real transaction: the MULTI only attaches the migration label to the commands.
+      // A slot migration wraps its commands in MULTI/EXEC just to label them. Do not report that
+      // wrapper as a transaction.
       transaction = NO_TRANSACTION;
     }
   }

@@ -46,7 +46,7 @@ final class ChangeStream implements AutoCloseable {
   private final QuietRanges quiet;
   private final Snapshots snapshots;
 
-  /** Exposes an AOF as the stream with the given key name. */
+  /** Creates the change stream of an AOF. Clients read it under the key {@code name}. */
   ChangeStream(PartContext server, SegmentedLog log, byte[] name) throws IOException {
     this.log = log;
     this.name = name;
@@ -108,7 +108,10 @@ final class ChangeStream implements AutoCloseable {
     return layout.readTo();
   }
 
-  /** Records the time by which the AOF reached its current end. */
+  /**
+   * Records that all changes now in the AOF were written no later than now. Entries get their
+   * {@code time} field from these records.
+   */
   void noteTime() {
     times.note(log.writtenOffset(), System.currentTimeMillis());
   }
@@ -122,8 +125,8 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /**
-   * Hashes the {@link StreamState} apart from the consumer groups, to detect when it must be saved
-   * again.
+   * Returns a hash of the {@link StreamState}, leaving out the consumer groups. When the hash
+   * changes, the state must be saved again.
    */
   int positionsHash() {
     return 31 * quiet.all().hashCode() + snapshots.origin().name().hashCode();

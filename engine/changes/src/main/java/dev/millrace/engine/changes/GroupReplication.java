@@ -90,8 +90,9 @@ final class GroupReplication {
   }
 
   /**
-   * Whether this is a master that has had a replica since startup. Until then it must append
-   * nothing, because a restarted former master would diverge from the new master.
+   * Whether the consumer groups may be appended to the replication stream. True only on a master to
+   * which a replica has connected since startup. A master without one may have restarted after a
+   * failover, and appending would make its stream diverge from the new master's.
    */
   private boolean isReplicating() {
     return server.role().link() == null && server.replication().replicas().haveComeBefore();

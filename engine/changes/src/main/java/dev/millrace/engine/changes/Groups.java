@@ -101,8 +101,9 @@ final class Groups implements AutoCloseable {
   }
 
   /**
-   * Rewinds every consumer group that has read offset {@code end} or later to the ID {@code to}.
-   * Also drops all pending entries from {@code end} on.
+   * Makes the consumer groups forget all changes from offset {@code end} on. If a group has already
+   * read such a change, its last delivered ID is set to {@code to}. Pending entries for those
+   * changes are dropped.
    *
    * @return whether any group was rewound
    */

@@ -18,8 +18,8 @@ final class GroupsFile {
   private static final String NAME = "change-stream.groups";
 
   /**
-   * Deliveries are journaled only up to this many pending entries, because each record contains the
-   * whole pending list.
+   * If more entries than this are pending, delivering entries to a consumer writes no journal
+   * record. The record would be too large, because it contains the whole pending list.
    */
   private static final long JOURNALED_PENDING_MAX = 5_000;
 
@@ -30,8 +30,8 @@ final class GroupsFile {
   private final GroupsJournal journal;
 
   /**
-   * Whether a delivery has not been persisted yet. An XACK for that delivery would have no effect
-   * on replay.
+   * Whether some entries were delivered to a consumer but are not yet saved as pending. They must
+   * be saved before an XACK is journaled, or replaying that XACK would find nothing to acknowledge.
    */
   private boolean lacksDeliveries;
 
@@ -84,8 +84,9 @@ final class GroupsFile {
   }
 
   /**
-   * Journals the state after entries were delivered or claimed, so that it survives a process
-   * crash. Skipped if too many entries are pending.
+   * Writes the state of the consumer groups to the journal, so that it survives a process crash.
+   * Called after entries were delivered or claimed. Writes nothing if more than {@link
+   * #JOURNALED_PENDING_MAX} entries are pending.
    */
   void delivered(ChangeStream stream) throws IOException {
     lacksDeliveries = true;

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A journal of consumer group updates since the {@link GroupsFile} was last saved. Each record is
- * written before the client's reply but never fsynced. It thus survives a process crash at the cost
- * of one system call.
+ * written before the client gets its reply, but is never fsynced. An update thus costs one system
+ * call and survives a process crash.
  *
  * <pre>
  * record   = body length (4 bytes), checksum (4), body
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * checksum = CRC32C of the body, XOR the CRC32C of the saved file
  * </pre>
  *
- * <p>Reading stops at the first checksum mismatch. Because the checksum covers the saved file, a
- * stale journal that a crash left next to a newer file is ignored too.
+ * <p>Reading stops at the first checksum mismatch. A crash can leave an old journal next to a newly
+ * saved file. That journal is ignored, because its checksums were computed with the previous file.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -43,8 +43,8 @@ final class GroupsJournal {
   }
 
   /**
-   * Reads the journal's records, oldest first. {@code saved} is the content of the state file that
-   * they follow.
+   * Reads the journal's records, oldest first. {@code saved} is the content of the state file,
+   * which is needed to verify the records' checksums.
    */
   List<List<byte[]>> read(byte[] saved) throws IOException {
     List<List<byte[]>> records = new ArrayList<>();

@@ -6,10 +6,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Ties change stream entry IDs to a replication history, because after a failover the same offset
- * can hold a different change. An ID has the form {@code offset-tag}. The tag holds 39 bits of the
- * replication ID under which the change was written. Tags are multiples of 4, because some clients
- * paginate by adding 1 to an ID or subtracting 1.
+ * Ties the entry IDs of the change stream to a replication history. An offset alone cannot identify
+ * a change, because after a failover the same offset can hold a different change. So an ID has the
+ * form {@code offset-tag}. This "history tag" holds 39 bits of the replication ID under which the
+ * change was written.
+ *
+ * <p>Some clients paginate by adding 1 to an ID or subtracting 1. Tags are multiples of 4, so that
+ * the original tag can still be recovered from such an ID.
  *
  * <p>Immutable.
  */
@@ -18,16 +21,16 @@ final class HistoryTags {
   private static final int DIGITS = 10;
 
   /**
-   * An ID whose sequence part is below this limit names only an offset. Larger values are checked
-   * as history tags.
+   * A sequence part below this limit, as in the ID {@code 5000-0}, is not a tag. Such an ID gives
+   * only an offset, and is not checked against the replication history.
    */
   private static final long UNTAGGED_MAX = 1000;
 
   private final ReplicationHistory history;
 
   /**
-   * The tag of each replication ID: the current ID first, then the earlier ones in the history's
-   * order.
+   * The tag of each known replication ID, with the offset up to which that ID is valid. The current
+   * ID comes first, and the earlier IDs follow in the order of {@link #history}.
    */
   private final List<Epoch> epochs;
 
@@ -52,8 +55,9 @@ final class HistoryTags {
   }
 
   /**
-   * Compares an ID's sequence part with that of the real entry at the same offset. Negative if the
-   * ID sorts before the entry, 0 if equal, positive if after.
+   * Tells where an ID with this sequence part sorts, relative to the entry at the same offset. The
+   * result is negative before the entry, 0 at the entry, and positive after it. For example, it is
+   * 1 if a client has added 1 to the entry's ID.
    */
   static long distanceFromTag(long sequence) {
     return isTagged(sequence) ? ((sequence + 1) & 3) - 1 : sequence == 0 ? 0 : 1;
@@ -63,7 +67,10 @@ final class HistoryTags {
     return history;
   }
 
-  /** The history tag (the ID's sequence part) of the change at an offset. */
+  /**
+   * Returns the tag for the change at an offset, which becomes the second half of its entry ID. The
+   * tag comes from the replication ID under which that offset was written.
+   */
   long tagAt(long offset) {
     Epoch writer = epochs.getFirst();
     for (int i = 1; i < epochs.size(); i++) {
@@ -80,13 +87,15 @@ final class HistoryTags {
    * on, without a snapshot.
    */
   ChangeId before(long offset) {
-    // Use the untagged ID 1-0 at the very start. No change begins at offset 0 or 1, and a tag could
-    // become invalid because a replication ID without writes is forgotten.
+    // At the very start of the stream, use the ID 1-0. That skips nothing, because no change begins
+    // at offset 0 or 1. The ID has no tag, because the server forgets a replication ID that had no
+    // writes, and would then reject its tag.
     return offset <= 2 ? new ChangeId(1, 0) : new ChangeId(offset - 1, tagAt(offset - 1));
   }
 
   /**
-   * The ID of a snapshot's end marker. It always has a history tag, because two histories can have
+   * The ID of the entry that marks the end of a snapshot. Unlike the result of {@link #before}, it
+   * is always tagged with the replication ID. Two unrelated replication histories can have
    * different data even at offset 0.
    */
   ChangeId endOfSnapshot(long offset) {
@@ -95,8 +104,8 @@ final class HistoryTags {
   }
 
   /**
-   * Whether an entry ID may belong to this replication history. Always true for an ID without a
-   * history tag.
+   * Whether an entry ID may belong to this replication history. An ID that is not tagged with a
+   * replication ID cannot be checked, and is always accepted.
    */
   boolean contains(ChangeId id) {
     boolean namesOffsetOnly = id.sequence() < UNTAGGED_MAX || id.sequence() >= Long.MAX_VALUE - 1;

@@ -96,8 +96,9 @@ final class Interceptor {
   }
 
   /**
-   * Starts a new replication history after CLUSTER RESET, so that the node's next shard does not
-   * inherit the old changes. Skipped with consensus, where the node stays in its group.
+   * Starts a new replication history after CLUSTER RESET. The node may join another shard, whose
+   * change stream must not show the old shard's changes. Does nothing if consensus is on, because
+   * the node then stays in its consensus group.
    */
   private void leaveShard() {
     PartContext context = Objects.requireNonNull(server);
@@ -213,7 +214,8 @@ final class Interceptor {
     }
     Question question = ask(call);
     if (command.has(CommandFlag.BLOCKING)) {
-      // The permission may be revoked while the client is blocked.
+      // Check the permission again before replying, because it may be revoked while the client
+      // waits.
       question.checkBeforeAnswer(() -> {
         client.selectBlocked(blocked);
         return denial(client, command, blocked, key);

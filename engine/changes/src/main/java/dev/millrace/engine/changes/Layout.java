@@ -38,8 +38,8 @@ final class Layout implements AutoCloseable {
   private static final int LOOK_BACK_GROWTH = 8;
 
   /**
-   * The command that MIGRATE sends in a cluster. It counts as a slot migration even without a
-   * {@link MigrationLabel}.
+   * MIGRATE sends this command to the target node in a cluster. The change is therefore marked as
+   * part of a slot migration, even if it has no {@link MigrationLabel}.
    */
   private static final byte[] RESTORE_ASKING = Words.bytes("restore-asking");
 
@@ -53,8 +53,8 @@ final class Layout implements AutoCloseable {
   private final LongSupplier stream;
 
   /**
-   * The first offset of the cached changes, which extend to the read position. {@code
-   * Long.MAX_VALUE} if the cached entries are not a contiguous range.
+   * The cache holds all changes from this offset up to {@link #readTo}. The value is {@code
+   * Long.MAX_VALUE} if the cached entries are not such a contiguous range.
    */
   private long from = Long.MAX_VALUE;
 
@@ -107,8 +107,9 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Returns the {@link HistoryTags} for the AOF's current history. A new replication ID always
-   * becomes visible before any data written under that ID.
+   * Returns the {@link HistoryTags} for the AOF's current replication history. They cover every
+   * change read so far, because the AOF publishes a new replication ID before any data written
+   * under that ID.
    */
   private HistoryTags tags() {
     ReplicationHistory history = log.history();
@@ -159,8 +160,8 @@ final class Layout implements AutoCloseable {
 
   private boolean fill(long last, long count) throws IOException {
     long enough = enough(count);
-    // Only changes count toward the byte limit, so that skipped commands such as PUBLISH cannot
-    // shorten the reply.
+    // Apply the byte limit to the changes loaded, not to the AOF bytes read. Otherwise skipped
+    // commands such as PUBLISH would use up the limit and shorten the reply.
     laidBytes = 0;
     long end = end();
     while (length() < enough && changes.next() <= last && laidBytes < BYTES_MAX) {
@@ -209,8 +210,9 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Loads snapshot entries into the stream, from {@code sequence} on. The snapshot's end marker and
-   * the later changes follow.
+   * Loads snapshot entries into the stream, from {@code sequence} on. On reaching the end of the
+   * snapshot, it adds the entry that marks that end, and continues with the changes made after the
+   * snapshot.
    *
    * @param count the number of entries requested; 0 for all
    */
@@ -220,7 +222,7 @@ final class Layout implements AutoCloseable {
     while (next < snapshot.end() && length() < enough(count) && laidBytes < BYTES_MAX) {
       next = addFromSnapshot(snapshot, next);
     }
-    // Show nothing yet if the snapshot includes writes that are not durable or not committed.
+    // Return no entries until all writes in the snapshot are durable and committed.
     if (snapshot.offset() > end()) {
       clear();
     } else if (next == snapshot.end()) {
@@ -255,10 +257,10 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Loads the newest changes of an offset range into the stream.
+   * Loads the newest {@code count} changes between the offsets {@code first} and {@code last}.
    *
    * @param count the number of changes requested; 0 for all
-   * @return false if the range exceeds {@link #ENTRIES_MAX}
+   * @return false if the result was cut off at {@link #ENTRIES_MAX} entries
    */
   boolean layLast(long first, long last, long count) throws IOException {
     long enough = enough(count);
@@ -293,10 +295,11 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Loads only the entries with the given IDs, skipping changes that the AOF no longer holds.
+   * Loads only the entries with the given IDs. Skips changes that the AOF no longer holds, and
+   * stops early at a size limit.
    *
-   * @param snapshot supplies the entries for snapshot IDs
-   * @return the number of IDs handled, which is fewer than all if a size limit was reached
+   * @param snapshot supplies the entries whose IDs belong to the snapshot
+   * @return the number of IDs that were loaded or skipped
    */
   int layOnly(NavigableSet<ChangeId> ids, @Nullable Snapshot snapshot) throws IOException {
     clear();
@@ -321,8 +324,9 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Loads the change for the first of {@code ids}, plus any other requested changes in the same AOF
-   * chunk. Returns the offset read up to.
+   * Loads the change with the lowest of the given IDs. The AOF is read in chunks, so other
+   * requested changes in the same chunk are loaded too. Returns the offset at which reading
+   * stopped.
    */
   private long addChanges(NavigableSet<ChangeId> ids) throws IOException {
     long offset = ids.first().offset();
@@ -340,8 +344,9 @@ final class Layout implements AutoCloseable {
     changes.seek(offset);
     boolean more = true;
     while (more && changes.next() <= offset) {
-      // Read past the fsynced offset. On a new master a pending entry may not be fsynced yet, and
-      // would otherwise look deleted.
+      // Read everything that is written, even if it is not fsynced. After a failover, the new
+      // master may not have fsynced a change that is already pending in a consumer group. If the
+      // change were left out, it would be reported as deleted.
       more = changes.read(log.writtenOffset(), wanted);
     }
     return changes.next();

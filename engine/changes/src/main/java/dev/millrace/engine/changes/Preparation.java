@@ -24,8 +24,8 @@ final class Preparation {
   private static final long PENDING_MAX = 1_000_000;
 
   /**
-   * Consumers within this distance of the AOF's end are tracked in {@link QuietRanges}, because
-   * they may be about to catch up.
+   * If a read ends within this many bytes of the AOF's end, the consumer may be about to catch up.
+   * Its position is then recorded in {@link QuietRanges}.
    */
   private static final long NEAR_END_BYTES = 1 << 20;
 
@@ -95,8 +95,8 @@ final class Preparation {
     if (id != null) {
       tags.requireReached(id, end);
       layAfter(id, "the ID");
-      // Rewrite the ID to 0-0. Only the wanted entries are loaded, so XREAD must return all of
-      // them.
+      // The stream now holds only the entries after the requested ID. Replace that ID with 0-0, so
+      // that XREAD starts at the first of them.
       arguments.set(index, Words.bytes(ChangeId.BEGINNING));
     } else if (Words.at(arguments, index).equals("+")) {
       boolean _ = layout.layLast(0, Long.MAX_VALUE, 1);
@@ -163,7 +163,8 @@ final class Preparation {
       NavigableSet<ChangeId> pending = groups.pending(group, word(options.group() + 1), id, most);
       int laid = layOnly(pending);
       if (laid < pending.size() || laid == Layout.ENTRIES_MAX) {
-        // Limit COUNT, because an entry that is not materialized would appear to be deleted.
+        // Some pending entries may not have been loaded, and XREADGROUP would report them as
+        // deleted. Add a COUNT that stops the command before it reaches them.
         arguments.addAll(options.streams(), List.of(Words.bytes("COUNT"), Words.bytes(laid)));
       }
     }
@@ -199,8 +200,9 @@ final class Preparation {
   }
 
   /**
-   * Replaces each ID argument, which may give only an offset, with the entry's full ID. Returns the
-   * IDs whose entries may exist.
+   * Expands the ID arguments, starting at index {@code first}. A client may identify an entry by
+   * its offset alone, but the stream command needs the full ID. Returns the IDs for which an entry
+   * may exist.
    */
   private NavigableSet<ChangeId> resolve(int first) throws IOException {
     NavigableSet<ChangeId> found = new TreeSet<>();

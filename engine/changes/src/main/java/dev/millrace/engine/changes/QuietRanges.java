@@ -11,9 +11,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tracks the ranges of the replication stream that follow a consumer's position and contain no
- * changes. When the segment at a consumer's position is deleted, such a range proves that the
- * consumer has missed nothing.
+ * Tracks "quiet" ranges of the replication stream, which contain no changes: only PINGs, for
+ * example. Each range starts at a consumer's position.
+ *
+ * <p>A consumer's position does not advance while there are no changes, so the AOF segment at that
+ * position may get deleted. The quiet range then proves that the consumer has missed nothing.
  *
  * <p>Holds at most {@value #RANGES_MAX} ranges, plus one per consumer group (law L7).
  *
@@ -25,10 +27,16 @@ final class QuietRanges {
   private final SegmentedLog log;
   private final ChangeLog probe;
 
-  /** Maps start to end offsets; no change begins strictly between the two. */
+  /**
+   * Maps each range's start offset to its end offset. A change may begin at either offset, but not
+   * between them.
+   */
   private final NavigableMap<Long, Long> ranges = new TreeMap<>();
 
-  /** The start offsets of the ranges that cannot grow, because a change begins at their end. */
+  /**
+   * The start offsets of the finished ranges. A range is finished once it has reached the next
+   * change, so it cannot grow any more.
+   */
   private final NavigableSet<Long> finished = new TreeSet<>();
 
   QuietRanges(SegmentedLog log, ChangeLog probe) {
@@ -36,13 +44,16 @@ final class QuietRanges {
     this.probe = probe;
   }
 
-  /** The first offset after {@code position} that is not known to be free of changes. */
+  /**
+   * Returns the earliest offset after {@code position} at which a change could begin, skipping a
+   * range that is known to have none.
+   */
   long next(long position) {
     Map.Entry<Long, Long> range = ranges.floorEntry(position);
     return range == null ? position + 1 : Math.max(position + 1, range.getValue());
   }
 
-  /** Notes that no change begins after {@code position} and before {@code until}. */
+  /** Records that no change begins between {@code position} and {@code until}, both exclusive. */
   void add(long position, long until) {
     if (ranges.size() >= RANGES_MAX && !ranges.containsKey(position)) {
       remove(ranges.firstKey());
@@ -62,8 +73,8 @@ final class QuietRanges {
   }
 
   /**
-   * Extends each change-free range up to the next change or the end of the AOF. Drops the ranges
-   * that no consumer can need.
+   * Reads the AOF to extend each range, until the range reaches the next change or the end of the
+   * AOF. Also drops the ranges that are of no use to any consumer.
    *
    * @param groups the positions of the consumer groups
    */
@@ -79,8 +90,9 @@ final class QuietRanges {
         continue;
       }
       until = finished.contains(from) ? until : advance(from, until);
-      // Keep a range that can still grow, spans a segment boundary, or contains a group's position.
-      // Boundaries matter because the AOF is deleted in whole segments.
+      // Keep a range in three cases: it can still grow, it crosses into another segment, or it
+      // contains a consumer group's position. The second case lets a consumer continue after the
+      // segment at its position is deleted.
       boolean needed =
           !finished.contains(from)
               || !starts.subSet(from, false, until, true).isEmpty()
@@ -113,7 +125,10 @@ final class QuietRanges {
     return range != null && range.getValue() > position && !finished.contains(range.getKey());
   }
 
-  /** The offset from which the next {@link #refresh} reads the AOF. */
+  /**
+   * The offset from which the AOF must be retained, because the next {@link #refresh} reads from
+   * there.
+   */
   long keepsFrom() {
     return ranges.entrySet().stream()
         .filter(range -> !finished.contains(range.getKey()))

@@ -42,14 +42,15 @@ final class Reader implements AutoCloseable {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * A blocked consumer triggers an early fsync only if at most this many bytes are unsynced. Under
-   * heavier writes, fsyncs follow {@code appendfsync}.
+   * Consumers normally see a change only once it is fsynced, so a blocked consumer requests an
+   * early fsync. If more than this many bytes are unsynced, the write load is heavy, and the
+   * consumer waits for the regular fsync of {@code appendfsync} instead.
    */
   private static final long EARLY_FSYNC_BYTES_MAX = 1 << 20;
 
   /**
-   * After saving or refreshing the consumer groups, the thread waits this multiple of the time
-   * taken before repeating that work.
+   * Limits the time spent on saving or refreshing the consumer groups. If that work took time T,
+   * the thread waits at least this many times T before repeating it.
    */
   private static final int SAVING_PARTS = 10;
 
@@ -79,8 +80,8 @@ final class Reader implements AutoCloseable {
   private @Nullable ReplicationHistory formerHistory;
 
   /**
-   * Consumer group state received from the master. It is applied once the local AOF knows the
-   * state's replication ID.
+   * Consumer group state that was received from the master but is not applied yet. The state's
+   * offsets belong to a replication ID, so it waits until the local AOF has recorded that ID.
    */
   private @Nullable StreamState fromMaster;
 
@@ -91,8 +92,9 @@ final class Reader implements AutoCloseable {
   private boolean unsaved;
 
   /**
-   * The time spent reading since the last throttling pause. The next field is the AOF retention
-   * limit for the last consumer served.
+   * The time spent reading since the last throttling pause. {@link WritersFirst} computes the next
+   * pause from this time and from {@link #keptBytes}, the AOF retention limit of the last consumer
+   * served.
    */
   private long readNanos;
 
@@ -264,8 +266,9 @@ final class Reader implements AutoCloseable {
   }
 
   /**
-   * Fsyncs the AOF's metadata ledger, which holds the replication ID. Entry IDs embed that ID, and
-   * startup persists it only lazily.
+   * Fsyncs the AOF's metadata, so that the current replication ID survives a crash. Startup does
+   * not do that right away. Entry IDs contain part of the replication ID, so losing it would
+   * invalidate the IDs that consumers hold.
    */
   private static void syncHistory(SegmentedLog log) {
     try {
@@ -294,8 +297,9 @@ final class Reader implements AutoCloseable {
   }
 
   /**
-   * Returns the replication history against which a request's IDs are checked. Uses the executor's
-   * history if the AOF has not recorded it yet.
+   * Returns the replication history against which a request's IDs are checked. This is normally the
+   * AOF's history. But the executor may have a new replication ID that has not reached the AOF yet.
+   * In that case the executor's history is used.
    */
   private HistoryTags historyFor(ChangeStream now, Question question) {
     ReplicationId id = question.history().id();
@@ -356,8 +360,8 @@ final class Reader implements AutoCloseable {
       throws IOException {
     unsaved = true;
     if (question.isAboutGroupsAlone()) {
-      // Save and replicate XGROUP at once, so that a new group's start position survives a crash or
-      // failover.
+      // After an XGROUP command, save and replicate the consumer groups at once. A new group's
+      // start position must survive a crash or failover.
       keepWhatReadersNeed(now);
       shown.set(now.refresh(), now::end);
       save(now);
@@ -378,7 +382,8 @@ final class Reader implements AutoCloseable {
     try {
       file.delivered(now);
     } catch (IOException e) {
-      // Do not fail the read, whose entries are already pending. The next save reports the error.
+      // Send the reply anyway, because its entries are already marked as delivered. The next save
+      // of the consumer groups reports the error.
       LOG.debug("Cannot journal the consumer groups: {}", FileTrouble.of(e));
     }
   }

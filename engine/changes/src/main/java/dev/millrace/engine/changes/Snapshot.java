@@ -13,8 +13,9 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * The dataset at one offset, as a temporary file of commands written by {@link SnapshotWriter}.
  *
- * <p>Each entry's sequence number combines a snapshot identifier with the entry's file position.
- * The identifier is random, because converting the same RDB again may order elements differently.
+ * <p>Each command is one entry. The entry's sequence number combines its file position with a
+ * random identifier of this snapshot. The identifier keeps a consumer from resuming in a rebuilt
+ * snapshot, which may order its elements differently even if it comes from the same RDB.
  *
  * <p>Owned by: the thread {@code changes}.
  */

@@ -27,9 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the initial snapshot that all consumers reading from ID 0 share, and decides whether one
- * is needed. A separate thread builds the snapshot from the AOF's newest base RDB. An unused
- * snapshot is deleted.
+ * Provides the initial snapshot of the change stream. A consumer that starts at ID 0 reads this
+ * snapshot first, unless the AOF still holds every change ever made. All such consumers share one
+ * snapshot. A separate thread builds it from the AOF's newest base RDB, and it is deleted when no
+ * longer used.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -76,8 +77,9 @@ final class Snapshots implements AutoCloseable {
   }
 
   /**
-   * Records whether the dataset was empty at offset 0. The AOF no longer shows this once its first
-   * base snapshot is replaced.
+   * Determines whether the dataset was empty at offset 0, in which case consumers need no snapshot.
+   * The answer is remembered, because it cannot be read from the AOF once the first base RDB has
+   * been replaced.
    */
   void inspectOrigin() throws IOException {
     List<BaseInfo> bases = log.bases();
@@ -102,8 +104,8 @@ final class Snapshots implements AutoCloseable {
   }
 
   /**
-   * Returns the snapshot for a consumer that starts at ID 0. Null if none is needed, because the
-   * AOF holds every change ever made.
+   * Returns the snapshot for a consumer that starts at ID 0. Returns null if the AOF still holds
+   * every change ever made, because the consumer then needs no snapshot.
    */
   @Nullable Snapshot forNewReader() throws IOException, RefusedException, NotReadyException {
     inspectOrigin();
@@ -227,8 +229,8 @@ final class Snapshots implements AutoCloseable {
   }
 
   /**
-   * Deletes the snapshot if it is larger than the free disk space, which the AOF may need. Active
-   * consumers do not prevent this.
+   * Frees disk space for the AOF: deletes the snapshot if it is larger than the remaining free
+   * space. This happens even while consumers are reading the snapshot.
    */
   void yieldToVolume() throws IOException {
     if (current != null && current.bytes() > Files.getFileStore(directory()).getUsableSpace()) {

@@ -7,13 +7,16 @@ import java.util.List;
 
 /**
  * The part of the change stream's state that is not in the AOF. It is saved to a file and sent to
- * replicas. The encoding is a text header line followed by the consumer groups. In format 1, the
- * header's only data is the replication ID.
+ * replicas.
+ *
+ * <p>The encoding is a text header line followed by the consumer groups. The current header, format
+ * 2, holds the first three components. The older format 1 holds only the replication ID.
  *
  * @param history the replication ID that the offsets belong to
- * @param origin the dataset's state at offset 0
- * @param quiet see {@link QuietRanges}
- * @param groups the DUMP payload of a stream that has the groups and no entries
+ * @param origin whether the dataset is known to have been empty at offset 0
+ * @param quiet the ranges of the replication stream that contain no changes; see {@link
+ *     QuietRanges}
+ * @param groups the DUMP payload of a stream that has the consumer groups and no entries
  */
 @SuppressWarnings("ArrayRecordComponent") // States are never compared.
 record StreamState(String history, Origin origin, List<Range> quiet, byte[] groups) {

@@ -62,7 +62,10 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
         && (at(all, 1).equals("create") || at(all, 1).equals("setid"));
   }
 
-  /** Returns the request with the special ID {@code $} replaced by the ID from {@code now}. */
+  /**
+   * Resolves the special ID {@code $}, which stands for the current end of the stream. Returns the
+   * request with {@code $} replaced by the ID that {@code now} supplies.
+   */
   static List<byte[]> since(Supplier<ChangeId> now, List<byte[]> all) {
     Words about = of(all);
     int id =

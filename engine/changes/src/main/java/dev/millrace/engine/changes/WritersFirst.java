@@ -12,8 +12,8 @@ import java.util.function.DoubleSupplier;
  */
 final class WritersFirst {
   /**
-   * While throttled, reading gets 1 / PART of the total CPU time. The small share leaves room for
-   * the consumer's own processing.
+   * While consumers are throttled, serving them may use 1 / PART of the CPU time of all cores. The
+   * share is this small because the consumers also need CPU time to process what they read.
    */
   private static final int PART = 128;
 

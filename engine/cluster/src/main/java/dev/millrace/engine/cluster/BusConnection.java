@@ -46,8 +46,8 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
   private static final int WAITING_MAX = 64;
 
   /**
-   * A queued packet takes one extra semaphore permit per this many bytes, so that queued bytes are
-   * bounded too.
+   * Each queued packet takes one permit from {@link #room}, plus another for every block of this
+   * many bytes. The semaphore thus limits both the number and the total size of queued packets.
    */
   private static final int BYTES_PER_PERMIT = 64 << 10;
 

@@ -32,7 +32,8 @@ final class BusInbox {
   /**
    * Queues an event.
    *
-   * @param handleDuringScript tried first if a script is busy; returns false to defer the event
+   * @param handleDuringScript called instead of {@code handle} while a script is busy. If it
+   *     returns false, {@code handle} runs after the script has ended.
    */
   void add(Runnable handle, BooleanSupplier handleDuringScript) {
     arrived.add(new Event(handle, handleDuringScript));

@@ -80,8 +80,8 @@ final class ClusterNode implements Membership, AutoCloseable {
     try {
       String text = file.read();
       cluster.begin(text);
-      // Test that the file is writable. A node that cannot save its state could never vote, so it
-      // must not start.
+      // Write the content back, to test that the file is writable. A node must save its state
+      // before it votes in a failover, so refuse to start if it cannot.
       file.write(text);
     } catch (IOException unusable) {
       file.close();
@@ -142,15 +142,16 @@ final class ClusterNode implements Membership, AutoCloseable {
 
   /** Runs ten times a second once the dataset is loaded. */
   void tick() {
-    // Tick slot imports first, so that keys copied from another shard are not mistaken for this
-    // node's own.
+    // Run this first, because it finds out which local keys are only copies from a slot migration.
+    // The steps below would otherwise mistake them for this node's own keys.
     joined().imports.tick();
     if (ticks == 0) {
       cluster.dataLoaded();
       joined().bus.open();
     }
     ticks++;
-    // After a long script, process queued PONGs before checking timeouts.
+    // Handle queued packets before checking for timeouts. After a long script, PONGs may be waiting
+    // here, and their senders must not be suspected of failure.
     joined().bus.inbox().drain();
     cluster.tick();
     joined().openSlots.tick();

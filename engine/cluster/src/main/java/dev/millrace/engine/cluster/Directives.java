@@ -77,8 +77,8 @@ record Directives(Config config) implements Settings {
   }
 
   /**
-   * The heap limit for one link's send queue. It roughly bounds all queues together, because links
-   * share their PUBLISH packets.
+   * The maximum heap memory for the send queue of one cluster bus link. All queues together use
+   * about the same amount, because a PUBLISH packet is stored once and shared by all links.
    */
   @Override
   public long queuedBytesMax() {

@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
 final class ElectedRole implements ShardRole {
   private static final Logger LOG = LoggerFactory.getLogger(ElectedRole.class);
 
-  /** The number of unsuccessful periodic calls before a warning is logged: about ten seconds. */
+  /**
+   * A warning is logged if the leader or a follower is still unknown to the cluster after this many
+   * periodic checks, which take about ten seconds.
+   */
   private static final int CALLS_BEFORE_WARNING = 100;
 
   private static final int CALLS_BETWEEN_WARNINGS = 6000;
@@ -53,8 +56,8 @@ final class ElectedRole implements ShardRole {
     if (self.isReplica()) {
       change(() -> cluster.changes().failover(Failover.TAKEN));
     } else if (!self.hasSlots()) {
-      // Take over the former leader's slots. This node may have been elected before it met that
-      // leader on the cluster bus.
+      // This node leads but has no slots. It may have been elected before it met the former leader
+      // on the cluster bus. Find that node now, and take over its slots.
       for (Node node : cluster.nodes().all()) {
         if (node.hasSlots() && addressesOf(node).map(ReplicaOf::text).anyMatch(members::contains)) {
           change(() -> cluster.changes().succeed(node));
@@ -76,8 +79,8 @@ final class ElectedRole implements ShardRole {
         return;
       }
     }
-    // Do not warn if this node knows no other node. Its leader will send a MEET after joining a
-    // cluster.
+    // The leader is not among the known cluster nodes. That is normal while this node knows no
+    // other node: the leader sends it a MEET once the leader itself has joined a cluster.
     if (self.isMaster() && !isAlone() && ++callsWithoutLeader == CALLS_BEFORE_WARNING) {
       LOG.warn(
           "The cluster does not know this node as a replica of its leader {}: run CLUSTER MEET for"
@@ -88,8 +91,10 @@ final class ElectedRole implements ShardRole {
   }
 
   /**
-   * Describes this node to its leader: the node ID and, for a lone node, the address for a MEET.
-   * Other nodes omit the address, because a MEET could merge two clusters.
+   * Returns the description that this node sends to its leader, which starts with the node ID. If
+   * this node knows no other node, it adds its address, so that the leader can send it a MEET.
+   * Otherwise it omits the address, because it is already in a cluster, and a MEET could merge two
+   * clusters.
    */
   @Override
   public String describe() {
@@ -105,8 +110,8 @@ final class ElectedRole implements ShardRole {
   @Override
   public void invite(String follower, List<String> hosts) {
     String[] parts = follower.split(",", -1);
-    // Invite followers only after joining a cluster, because redis-cli --cluster create rejects
-    // nodes that know other nodes.
+    // Send a follower no MEET until this node is part of a cluster. redis-cli --cluster create
+    // would reject this node if it already knew another node.
     boolean isInCluster = cluster.nodes().self().hasSlots() || !isAlone();
     if (!isInCluster || cluster.nodes().find(parts[0]) != null) {
       return;

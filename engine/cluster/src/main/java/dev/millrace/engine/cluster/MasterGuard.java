@@ -38,8 +38,10 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
   record Held(
       String masterId, boolean hasSlots, ReplicationHistory history, long offset, long keys) {
     /**
-     * Determines whether the master has lost data. Without a common replication history, compares
-     * key counts instead, because stock Redis starts a new history after loading its AOF.
+     * Determines whether the master has lost data, normally by comparing replication offsets. That
+     * needs a common replication history, but stock Redis starts a new history after loading its
+     * AOF. Without a common history, the master counts as emptied if it has fewer than half as many
+     * keys as this replica.
      */
     Finding compare(MasterHistory master, long masterKeys) {
       if (master.isReplica()) {

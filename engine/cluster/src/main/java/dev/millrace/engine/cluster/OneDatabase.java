@@ -64,7 +64,7 @@ final class OneDatabase {
   private static boolean isZero(Request request, int argument) {
     long address = request.address(argument);
     int length = request.length(argument);
-    // The command itself rejects a non-numeric argument.
+    // Let a non-numeric argument pass, so that the command reports its usual error.
     return !Decimal.isLong(address, length) || Decimal.parse(address, length) == 0;
   }
 

@@ -64,9 +64,9 @@ final class Orders {
   }
 
   /**
-   * Replies only after the cluster config file is saved. On that reply, a resharding tool makes the
-   * old owner release the slot. If a crash could still undo the change here, the slot could end up
-   * with no owner.
+   * Replies only after the cluster config file is saved. For example, a resharding tool assigns a
+   * slot to this node, waits for the reply, and then makes the old owner release the slot. If a
+   * crash could still undo the assignment, the slot could end up with no owner.
    */
   private void answer(Call call, Consumer<ReplyWriter> done) {
     if (call.client().connection() == null) {

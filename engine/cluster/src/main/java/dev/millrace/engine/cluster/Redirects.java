@@ -203,21 +203,25 @@ final class Redirects implements SlotCheck {
       return null;
     }
     if (cluster.openSlots().isMigratedByMaster(slot)) {
-      // Only the master can distinguish a migrated key from a nonexistent one.
+      // Redirect to the master while it migrates this slot. Only the master can tell whether a
+      // missing key has moved or does not exist.
       return moved(slot, owner, client);
     }
     readAsReplica.set(slot);
     return null;
   }
 
-  /** The slots for which this replica has served linearizable reads. The caller clears the set. */
+  /**
+   * The slots in which this replica has served linearizable reads. Returns the live set, which the
+   * caller clears after reading it.
+   */
   BitSet readAsReplica() {
     return readAsReplica;
   }
 
   /**
-   * Whether a replica may run this transaction because it publishes to a shard channel, as Redis
-   * allows since 7.4.
+   * Whether the transaction publishes to a shard channel, and may therefore run on a replica
+   * without READONLY. Redis allows that since 7.4.
    */
   private boolean publishesInExec() {
     return keys.namesChannels() && !version.isRedis70();
@@ -327,8 +331,9 @@ final class Redirects implements SlotCheck {
   }
 
   /**
-   * Like {@link #whileWaiting}, but also redirects if a key has left a MIGRATING slot. Serving the
-   * client here would create that key on two nodes.
+   * Like {@link #whileWaiting}, but also redirects the client if its slot is MIGRATING and one of
+   * its keys has already moved. Running the command here would create that key again, so it would
+   * exist on two nodes.
    */
   @Override
   public @Nullable String redirectionOfBlocked(Client client, Request request, Command command) {

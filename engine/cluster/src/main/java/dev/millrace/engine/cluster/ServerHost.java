@@ -79,8 +79,8 @@ final class ServerHost implements Host {
     if (link.isConnected()) {
       return TimeUnit.SECONDS.toMillis(Math.max(0, link.silentSeconds()));
     }
-    // Report unlimited silence if the link was never up, because the replica then has no data from
-    // this master.
+    // If the link was never up, this replica has no data from this master. Treat the master as
+    // having been silent forever.
     long since = link.downSinceMillis();
     return since == 0 ? Long.MAX_VALUE / 2 : System.currentTimeMillis() - since;
   }
@@ -137,8 +137,8 @@ final class ServerHost implements Host {
 
   @Override
   public long keys() {
-    // Report no keys on a consensus follower. It holds its leader's keys even before the cluster
-    // knows it as a replica.
+    // A consensus follower has no keys of its own, so report 0. It replicates its leader's keys
+    // even while the cluster still regards it as a master.
     boolean hasOwn = !isLedByVoters() || server().role().link() == null;
     return hasOwn ? server().keyspace().slots().keys() : 0;
   }
@@ -151,7 +151,8 @@ final class ServerHost implements Host {
   @Override
   public void drop(int slot) {
     if (lost.isEmpty()) {
-      // Schedule one task for all slots that are lost together.
+      // Schedule the task only for the first lost slot. It handles all slots lost by the time it
+      // runs.
       server().executor().execute(this::markLost);
     }
     lost.set(slot);
@@ -192,7 +193,8 @@ final class ServerHost implements Host {
   @Override
   public void leftShard(int slot) {
     if (left.isEmpty() && context != null) {
-      // Schedule one task for all slots that leave together.
+      // Schedule the task only for the first slot. It handles all slots that have left by the time
+      // it runs.
       server().executor().execute(this::notifyListeners);
     }
     left.set(slot);

@@ -9,8 +9,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects the part of a replica's replication stream that its master has lost. If that part holds
- * only keepalive PINGs, no data was lost, so no failover or operator action is needed.
+ * Inspects the end of a replica's replication stream, when the replica turns out to be ahead of its
+ * master. If the extra part holds only keepalive PINGs, the master has lost no data. No failover or
+ * operator action is needed then.
  *
  * <p>Runs on: the master-link thread.
  */

@@ -60,8 +60,8 @@ final class LogMaker {
   }
 
   /**
-   * Starts an AOF without a base snapshot. A replica-only AOF is kept in memory if the disk is
-   * failing.
+   * Starts an AOF without a base snapshot. If the disk is failing and the AOF is needed only to
+   * serve replicas, the AOF is kept in memory.
    */
   void start(Purpose purpose, String reason, Consumer<Boolean> ended) {
     SegmentedLog former = disk.log();
@@ -94,7 +94,8 @@ final class LogMaker {
       Change change, Purpose purpose, LogPlaces.Beginning here, boolean isOnDisk) {
     while (!change.hasJournalEnded()) {
       if (disk.state().isWaiting()) {
-        // Stop waiting for the disk: only replicas need the bytes that are still unwritten.
+        // The old AOF is waiting for the disk, so abandon its unwritten bytes. That AOF only serves
+        // replicas, and a restart does not need it.
         disk.giveUp();
       }
       environment.parkNanos(POLL_NANOS);
@@ -130,8 +131,9 @@ final class LogMaker {
   }
 
   /**
-   * Writes and fsyncs a base snapshot, then replaces the AOF with that snapshot. No other snapshot
-   * may be running.
+   * Replaces the AOF with a new one that starts from a snapshot of the dataset. The snapshot is
+   * written and fsynced before the old AOF is replaced. Call only while no other snapshot is
+   * running.
    */
   void renew(String reason, Consumer<Result> ended) {
     SegmentedLog log = disk.require();
@@ -164,7 +166,8 @@ final class LogMaker {
       throws IOException {
     while (!change.hasJournalEnded()) {
       if (disk.state().isWaiting()) {
-        // Fail instead of waiting: the draft may occupy the disk space that the journal needs.
+        // The old AOF is waiting for the disk, and the new snapshot may occupy the very space that
+        // it needs. Fail, because the wait might never end.
         throw new IOException("cannot finish writing the previous AOF: " + disk.state());
       }
       environment.parkNanos(POLL_NANOS);

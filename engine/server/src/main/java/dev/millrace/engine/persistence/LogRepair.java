@@ -29,7 +29,8 @@ final class LogRepair implements Periodic {
   /** The state of the final AOF file check, which a shutdown waits for. */
   private static final class LastCheck {
     long startedNanos;
-    // Set directly by the checking thread, because the executor runs no tasks during a slow script.
+    // The checking thread sets this flag itself. Its callback could come too late, because the
+    // executor runs no callbacks during a slow script.
     volatile boolean isDone;
     long warnedSeconds;
   }
@@ -144,7 +145,8 @@ final class LogRepair implements Periodic {
    * Rechecks the segments and returns {@link #isNeeded}. Does I/O; call after the executor stops.
    */
   boolean isNeededAfterStop() throws IOException {
-    // Check again, because the end of the last segment had no checksum before the server stopped.
+    // The end of the last segment got its checksum only when the server stopped. The earlier check
+    // could not verify that part, so check again.
     disk.require().checks().checkSegmentsForRestart();
     return isNeeded();
   }

@@ -8,15 +8,15 @@ public enum LogState {
   /** There is no AOF. */
   OFF,
   /**
-   * A background thread is creating an AOF without a base snapshot. The new AOF replaces the
-   * replica-only AOF, if there is one.
+   * A background thread is creating an AOF without a base snapshot. If an AOF was kept only to
+   * serve replicas, the new AOF replaces it.
    */
   STARTING,
   /** The AOF is being written, but has no base snapshot yet, so a restart would not load it. */
   AWAITS_BASE,
   /** The journal thread is writing the AOF, or is waiting for disk space or file descriptors. */
   RUNNING,
-  /** An I/O error has stopped the journal thread's writes, or prevented them from starting. */
+  /** The AOF is not being written, because an I/O error occurred while writing or starting it. */
   FAILED,
   /** AOF writes were stopped, because replaying the AOF would no longer reproduce the dataset. */
   DETACHED,

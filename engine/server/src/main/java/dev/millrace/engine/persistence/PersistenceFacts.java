@@ -55,7 +55,7 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public boolean isSaving() {
-    // Redis reports the snapshot for a full sync as an ordinary background save.
+    // Also report a snapshot for a full sync as a background save, as Redis does.
     return saveRequests.isSaving() || (bases.isTaking() && replicasAwaitBase.getAsBoolean());
   }
 

@@ -30,16 +30,18 @@ final class RdbHeaders {
   }
 
   /**
-   * Builds the header of a standalone RDB file. Omits the replication offset if the dataset has
-   * diverged, because a restart would wrongly resume replication from that offset (law L5).
+   * Builds the header of a standalone RDB file. If the dataset has diverged from the replication
+   * stream, the header omits the replication offset. Otherwise a restarted server would resume
+   * replication from that offset with the wrong data (law L5).
    */
   RdbHeader ofFile(long offset) {
     return header(position.mayBeSaved() ? pointAt(offset) : null, false);
   }
 
   private RdbHeader.ReplicationPoint pointAt(long offset) {
-    // Record the selected database even on a master. A server that loads this file may partially
-    // resync from a new master, which will not repeat the SELECT.
+    // Record the selected database even on a master. The server that loads this file may become a
+    // replica and get a partial resync. The resumed stream does not repeat the last SELECT, so the
+    // file must supply the database.
     return new RdbHeader.ReplicationPoint(
         position.history().id().toString(), offset, position.database(), keyspace.hasLocalWrites());
   }

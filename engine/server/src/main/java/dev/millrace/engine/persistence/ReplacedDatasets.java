@@ -21,12 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves a dataset before a full sync from an unrelated master discards it. The file is {@code
- * replaced-<replication ID>-<offset>-<dbfilename>} in {@code dir}.
+ * Saves this server's dataset before a full sync from an unrelated master replaces it. The file is
+ * {@code replaced-<replication ID>-<offset>-<dbfilename>} in {@code dir}.
  *
  * <p>At most {@code repl-keep-replaced-datasets} files are kept (law L7). The oldest file is
- * deleted once a new file is on disk. With a limit above 1 the largest file is spared, so that a
- * master that keeps restarting empty cannot displace the real dataset.
+ * deleted once a new file is on disk. If the limit is above 1, the largest file is never deleted.
+ * Otherwise a master that keeps restarting empty would produce small files that push out the real
+ * dataset.
  *
  * <p>Owned by: executor thread; files are written and deleted by the snapshot thread.
  */

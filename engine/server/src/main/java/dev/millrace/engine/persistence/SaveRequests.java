@@ -37,8 +37,8 @@ final class SaveRequests {
   private long flushes;
 
   /**
-   * The value of {@link #flushes} when the latest FLUSHALL save began. The next field takes this
-   * value when the save ends.
+   * The number of FLUSHALL commands that the latest save after a FLUSHALL covers. It is copied from
+   * {@link #flushes} when that save begins, and to {@link #flushesEnded} when the save ends.
    */
   private long flushesBegun;
 
@@ -121,7 +121,8 @@ final class SaveRequests {
    * @return a supplier that is true until that save ends or fails; null if no save is needed
    */
   @Nullable BooleanSupplier flushingAll() {
-    // Do not cancel an earlier FLUSHALL's save: it is short, and repeated flushes would starve it.
+    // Let a save that an earlier FLUSHALL started run on. That save is short, and it might never
+    // finish if every new FLUSHALL cancelled it.
     if (isRequestedSaveRunning()) {
       snapshots.cancel();
     }

@@ -75,8 +75,9 @@ final class ServerPersistence implements Persistence, Slice {
   @Nullable BooleanSupplier flushingAll() {
     BooleanSupplier isUnsaved = saveRequests.flushingAll();
     if (isUnsaved != null && bases.isTaking()) {
-      // With appendonly off, this snapshot is for a full sync. Cancel it, so that FLUSHALL does not
-      // wait for a snapshot of deleted keys. As in Redis, the replicas then sync the empty dataset.
+      // The AOF is off, so the running snapshot is for a full sync. FLUSHALL's own save would have
+      // to wait for that snapshot of deleted keys, so cancel it. As in Redis, the replicas then
+      // sync the empty dataset.
       snapshots.cancel();
     }
     return isUnsaved;

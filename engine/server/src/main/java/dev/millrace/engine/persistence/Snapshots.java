@@ -92,8 +92,8 @@ public final class Snapshots implements Slice {
   }
 
   /**
-   * Whether the snapshot's write queue is so long that background work should not modify the
-   * dataset.
+   * Whether expiry and lazy freeing should pause, because too many entries are queued for the
+   * snapshot thread. Deleting a key that is not saved yet would add it to that queue.
    */
   public boolean isCrowded() {
     SnapshotChannel open = channel;

@@ -12,7 +12,7 @@ import dev.millrace.engine.core.TimeIndex;
 final class StreamAge {
   private final long grainNanos;
 
-  // Pairs of offset and time. Bytes at or after the offset were appended at or after the time.
+  // A mark (offset, time) says that the bytes from that offset on are no older than that time.
   private final TimeIndex marks;
   private long end;
 
@@ -34,8 +34,8 @@ final class StreamAge {
   }
 
   /**
-   * Returns the age of the byte at offset {@code reached}, or 0 at the end of the stream. The
-   * offset must not decrease between calls.
+   * Returns how long ago the byte at offset {@code reached} was appended. Returns 0 if that offset
+   * is the end of the stream. The offset must not decrease between calls.
    */
   long nanosAt(long reached, long nowNanos) {
     if (reached >= end) {

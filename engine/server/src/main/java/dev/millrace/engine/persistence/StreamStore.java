@@ -32,9 +32,12 @@ public final class StreamStore {
   private static final int WARN_EVERY_SECONDS = 5;
 
   /**
-   * How long the journal thread may delay AOF writes that no client waits for. The delay batches
-   * writes, because a wake-up and a write cost as much as dozens of commands. With a much longer
-   * delay, scheduling latency would trigger {@link DiskPressure} and stall writing clients.
+   * How long the journal thread may delay an AOF write if no client is waiting for it. The delay
+   * combines many commands into one write, because waking the thread and writing cost as much as
+   * dozens of commands.
+   *
+   * <p>Do not make the delay much longer. Together with scheduling latency, it would look like a
+   * slow disk to {@link DiskPressure}, which stalls writing clients.
    */
   private static final long JOURNAL_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 

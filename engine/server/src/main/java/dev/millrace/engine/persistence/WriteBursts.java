@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
  */
 final class WriteBursts {
   /**
-   * The idle time that ends a burst of writes. It is short, so that a crash soon afterwards does
-   * not lose the burst's end time.
+   * A burst ends after this long without a write. Only then is the time of its last write recorded,
+   * so a longer pause would make a crash more likely to lose that time.
    */
   private static final long PAUSE_MILLIS = 100;
 

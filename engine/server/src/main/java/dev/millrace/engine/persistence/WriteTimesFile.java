@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the AOF's file {@code ledger/times}, which holds {@link TimeMark}s in offset
- * order. Records are never downsampled. They are deleted after the segments that they describe.
+ * order. Every record is kept at least as long as the segment that it describes.
  *
  * <pre>
  *   offset (8)  milliseconds (8)  origin (4)  CRC-32C of these 20 bytes (4)
  * </pre>
  *
- * <p>The file is not fsynced, and a corrupt record is skipped. Losing a record makes a write time
- * unknown, but never wrong.
+ * <p>The file is not fsynced, and a corrupt record is skipped. If a record is lost, the time of
+ * some writes becomes unknown, but no write gets a wrong time.
  *
  * <p>Threads: one writes; any thread or process may read.
  */
@@ -77,8 +77,8 @@ public final class WriteTimesFile {
   }
 
   /**
-   * Appends a record. Existing records with a higher offset are dropped, because their writes were
-   * discarded.
+   * Appends a record. If the file has records with a higher offset, they describe writes that have
+   * since been discarded, so they are dropped first.
    *
    * @param heldFrom the first offset that the AOF retains
    */
@@ -88,7 +88,7 @@ public final class WriteTimesFile {
       try {
         Files.createDirectory(ledger);
       } catch (FileAlreadyExistsException _) {
-        // The ledger thread has just created the directory.
+        // Harmless: the thread that writes the AOF's metadata created the directory first.
       }
     }
     try (FileChannel file =
@@ -98,7 +98,8 @@ public final class WriteTimesFile {
       TimeMark discarded = markAt(file, count);
       file.truncate(count * RECORD_BYTES);
       if (discarded != null && discarded.millis() <= mark.millis()) {
-        // Keep the discarded record's time: it is also an upper bound for the writes that remain.
+        // The remaining writes were all made by the time of the first dropped record. Preserve that
+        // fact by recording the same time at the new end offset.
         write(file, count++, new TimeMark(mark.offset(), discarded.millis(), discarded.origin()));
       }
       write(file, count++, mark);
@@ -125,7 +126,10 @@ public final class WriteTimesFile {
     Files.move(shorter, path, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** Counts the records before the first valid record whose offset is at least {@code offset}. */
+  /**
+   * Returns the number of records that precede {@code offset}. The binary search skips over corrupt
+   * records.
+   */
   private static long countBefore(FileChannel file, long offset) throws IOException {
     return countBefore(file, TimeMark::offset, offset);
   }

@@ -86,9 +86,11 @@ public final class AbsentFeatures {
   private AbsentFeatures() {}
 
   /**
-   * Returns the feature name if this unsupported command is safe to skip, otherwise null. A command
-   * is safe to skip if it is known to modify only its feature's own data. An unknown module's
-   * command could write any key.
+   * Decides whether an unsupported command is safe to skip. Returns the name of its feature, such
+   * as "time series", or null if skipping is unsafe.
+   *
+   * <p>Skipping is safe if the command is known to modify only that feature's own data. A command
+   * of an unknown module is never skipped, because it could write any key.
    */
   public static @Nullable String ofSkippable(Request request) {
     if (request.command() != null || request.argc() < 2) {
@@ -96,8 +98,9 @@ public final class AbsentFeatures {
     }
     String name = publicName(request.text(0, NAME_BYTES_MAX));
     if (INDEX_DROPS.contains(name) || DROPS_WITH_KEYS.contains(name)) {
-      // Skip an index drop only if it keeps the indexed keys. When a drop deletes the keys, the
-      // master propagates DELs plus the key-preserving form of the drop.
+      // Dropping a search index can also delete the indexed keys. Skip only the form that keeps
+      // them. For the other form, the master propagates DELs for the keys plus the form that keeps
+      // them.
       boolean keepsKeys =
           request.argc() == 2
               ? INDEX_DROPS.contains(name)

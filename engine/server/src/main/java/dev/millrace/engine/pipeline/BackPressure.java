@@ -8,7 +8,10 @@ import dev.millrace.engine.command.Pauses.Held;
  * <p>Runs on: executor thread.
  */
 public interface BackPressure {
-  /** Which commands must wait at the given {@code System.nanoTime()}. */
+  /**
+   * Returns which commands must wait for the disk now. The time comes from {@code
+   * System.nanoTime()}.
+   */
   Held held(long nowNanos);
 
   /**

@@ -23,8 +23,9 @@ public interface CallObserver {
   default void waits(Client client, Request request, Command command) {}
 
   /**
-   * Called at the start of a command that reports itself to MONITOR (SKIP_MONITOR), such as a
-   * script.
+   * Called before a command such as EVAL runs, so that MONITOR can show it ahead of the commands
+   * that it invokes. Such a command has the flag SKIP_MONITOR, so it is not shown again when it
+   * ends.
    */
   default void begins(Client client, Request request, Command command) {}
 

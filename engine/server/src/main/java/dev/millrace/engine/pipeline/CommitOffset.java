@@ -22,7 +22,9 @@ public final class CommitOffset {
     /** Returns the commit offset, or {@link #NOTHING} unless this node is the confirmed leader. */
     long committed();
 
-    /** Returns the check that read replies must pass while this node is a follower. */
+    /**
+     * Returns the {@link Reads} that decides when this node, as a follower, may reply to a read.
+     */
     default Reads reads() {
       return Reads.UNCHECKED;
     }
@@ -33,15 +35,15 @@ public final class CommitOffset {
    * and tickets are confirmed in order.
    */
   public interface Reads {
-    /** The ticket of a reply that needs no confirmation. */
+    /** Used instead of a ticket if the reply need not wait for the leader's confirmation. */
     long NO_TICKET = 0;
 
     /** Releases every read immediately, however stale. */
     Reads UNCHECKED = _ -> NO_TICKET;
 
     /**
-     * Issues the ticket (sequence number) for a reply that read the dataset at or before {@code
-     * offset}.
+     * Issues a ticket (a sequence number) for the reply to a read. The reply is held until its
+     * ticket is confirmed. The read saw no writes beyond {@code offset}.
      */
     long ticketFor(long offset);
 
@@ -75,7 +77,7 @@ public final class CommitOffset {
     return source != null;
   }
 
-  /** Whether this node is the leader of a group. */
+  /** Whether replication is synchronous and this node is the elected leader. */
   public boolean leads() {
     Source node = source;
     return node != null && node.leads();
@@ -114,8 +116,9 @@ public final class CommitOffset {
   }
 
   /**
-   * Whether a reply may expose the dataset at this offset. Always true on a follower, whose replies
-   * are checked by {@link Reads} instead.
+   * Whether a reply may be sent if it reflects the writes up to this offset. On a leader, the
+   * offset must be committed. On a follower this is always true, because {@link Reads} holds its
+   * replies instead.
    */
   boolean allowsReply(long offset) {
     return offset <= refresh() || !leads();
@@ -130,7 +133,10 @@ public final class CommitOffset {
     return leads() ? committed : Math.max(published, reads().confirmedOffset());
   }
 
-  /** Returns the check for read replies. A leader needs no check beyond its commit offset. */
+  /**
+   * Returns the {@link Reads} that decides when replies to reads may be sent. A leader gets {@link
+   * Reads#UNCHECKED}, because its replies already wait for the commit offset.
+   */
   Reads reads() {
     Source node = source;
     return node == null || node.leads() ? Reads.UNCHECKED : node.reads();

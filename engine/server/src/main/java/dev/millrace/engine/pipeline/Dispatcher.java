@@ -139,7 +139,8 @@ public final class Dispatcher implements AutoCloseable {
     if (refused) {
       unitEnd.ended(client);
     } else {
-      // Restore ASKING: the slot check consumed it and will run again.
+      // The slot check cleared the ASKING flag. Restore it, because the check runs again after the
+      // pause.
       client.asking(asking);
     }
     call.current(null);
@@ -233,8 +234,9 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Dispatches another client's command while a slow script is running. Only commands that are
-   * allowed during a script run. The script's pending writes are not propagated yet.
+   * Dispatches another client's command while a slow script is running. The command is refused
+   * unless it is allowed during a script. This call does not propagate the writes that the script
+   * has made so far.
    *
    * @param refusal the error for a command that may not run
    */
@@ -276,8 +278,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Describes the first write that failed in the last {@link #apply} despite being supported. Null
-   * if there was none.
+   * Describes the first write that failed during the last {@link #apply}, or returns null if none
+   * did. Unsupported commands are not reported here.
    */
   public @Nullable String failedWrite() {
     return failedWrite;
@@ -292,8 +294,8 @@ public final class Dispatcher implements AutoCloseable {
     String named =
         error instanceof CommandError refusal ? Unsupported.byError(command, refusal) : null;
     unsupported = unsupported == null ? named : unsupported;
-    // Ignore failures inside scripts, because a master propagates a script even if one of its
-    // commands failed.
+    // Do not count a write that failed inside a script. It may have failed on the master too,
+    // because a master propagates the script anyway.
     if (named == null && command.isWrite() && call.isReplayed() && !client.runsScript()) {
       String failed = Unsupported.countFailed(call.keyspace().skipped(), request, command, error);
       failedWrite = failedWrite == null ? failed : failedWrite;
@@ -415,7 +417,8 @@ public final class Dispatcher implements AutoCloseable {
     if (client.blocker() instanceof KeyWait wait) {
       wait.spent(endNanos - startNanos);
       if (call.repliesAsRedis70()) {
-        // Redis 7.0 counts the call when the command blocks; later versions count it when it ends.
+        // For the command statistics, Redis 7.0 counts a call as soon as it blocks. Later versions
+        // count the call when it ends.
         wait.countCall();
       }
       for (CallObserver observer : observers) {
@@ -501,8 +504,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Returns the error that the server's state causes for this command, for any client and any keys.
-   * Null if the command may run.
+   * Returns the error that every client would get for this command now, whatever its keys: for
+   * example, because the cluster is down. Returns null if the command may run.
    */
   public @Nullable String refusalForAll(Command command) {
     String outage = slots != null && command.touchesData() ? slots.outage(command.isWrite()) : null;
@@ -525,7 +528,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Whether the replication stream was closed in the middle of a command: see {@link Effects#seal}.
+   * Whether a command was abandoned halfway, so that nothing more may be propagated or
+   * acknowledged. See {@link Effects#seal}.
    */
   boolean isSealed() {
     return effects.isSealed();
@@ -537,8 +541,9 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Like {@link #flushEffects}, for use just before a command runs. Does nothing and returns false
-   * inside a transaction or script, whose writes must be propagated atomically.
+   * Like {@link #flushEffects}, but safe to call just before a command runs. Inside a transaction
+   * or script it does nothing and returns false, because flushing would split writes that must be
+   * propagated together.
    */
   public boolean flushEffectsSoFar() {
     Client client = call.current();

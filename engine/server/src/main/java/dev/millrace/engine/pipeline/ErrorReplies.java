@@ -51,7 +51,8 @@ final class ErrorReplies {
   void unknownSubcommand(Client client, Request request, Command container) {
     String text = UnknownCommand.refusal(request, container);
     if (request.is(1, MAINT_NOTIFICATIONS)) {
-      // Client libraries send MAINT_NOTIFICATIONS on every connect, so do not count the error.
+      // Leave this error out of the statistics. Client libraries try CLIENT MAINT_NOTIFICATIONS on
+      // every connect, so the error is routine.
       client.transaction().abort();
       client.reply().error(text);
     } else {

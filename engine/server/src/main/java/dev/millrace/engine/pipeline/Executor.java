@@ -153,8 +153,8 @@ public final class Executor implements Runnable {
    * end.
    */
   private long runRound(long lastEnded) {
-    // Accept commands only if the journal's ring has room. Any command may send the journal a
-    // control event, such as a resync record.
+    // Any command may queue an event for the journal thread, such as the record of a resync. So
+    // accept commands only while that queue has room.
     boolean room = stream.takesControl();
     ring.await(moreWork ? lastEnded : nextWake(lastEnded, room), room);
     long now = environment.nanoTime();
@@ -227,8 +227,8 @@ public final class Executor implements Runnable {
 
     for (Client client = clients.pollRunnable(); client != null; client = clients.pollRunnable()) {
       resume(client);
-      // Recheck after each client, because thousands of resumed writers could overshoot the disk
-      // lag limit.
+      // Check the disk again after each client. Thousands of writers may be resuming, and together
+      // they could put the disk too far behind again.
       Held next = backPressure.held(environment.nanoTime());
       if (next.compareTo(pauses.forDisk()) > 0) {
         pauses.forDisk(next);
@@ -355,7 +355,7 @@ public final class Executor implements Runnable {
   private Client clientOf(RequestBatch batch) {
     Client client = (Client) batch.connection().attachment();
     if (client == null) {
-      // The client connected after this loop iteration had registered new connections.
+      // The connection is so new that its registration is still queued. Register it now.
       ring.runConnections();
       client = (Client) batch.connection().attachment();
     }
@@ -392,7 +392,7 @@ public final class Executor implements Runnable {
       if (next % LookAhead.GROUP == 0 && batch.count() > LookAhead.GROUP) {
         lookAhead.advance(batch, next, client.database());
       }
-      // During a busy script, the request field still refers to the script's own command.
+      // A busy script still uses 'request', so other clients' commands use 'busyRequest'.
       Request current = busy == null ? request : busyRequest;
       batch.select(next, current);
       Command command = (Command) current.command();
@@ -493,12 +493,12 @@ public final class Executor implements Runnable {
   }
 
   /**
-   * Runs the admission checks on a command that is about to be paused. Returns true if it was
-   * rejected.
+   * Checks a command before it is paused, so that an invalid one fails at once. Returns true if the
+   * command was rejected.
    */
   private boolean refuses(Reason wait, Client client, Request request, long nowMillis) {
-    // Skip the checks while waiting for MIGRATE. If the key has expired here, an ASK redirect could
-    // bring the client to the target node before the key's RESTORE arrives.
+    // Do not check a command that waits for MIGRATE. If its key has expired here, the check would
+    // reply ASK, and the client could reach the target node before the key does.
     return busy == null && wait != Reason.MIGRATE && dispatcher.refuses(client, request, nowMillis);
   }
 
@@ -530,7 +530,7 @@ public final class Executor implements Runnable {
   private void endRound() {
     dispatcher.flushEffects();
     roundEnd.run();
-    // A replica ACK received in this iteration may release other clients' replies.
+    // Release held replies again, because a replica's ACK may just have committed more writes.
     gate.release();
     List<Client> withOutput = clients.withOutput();
     if (!withOutput.isEmpty()) {

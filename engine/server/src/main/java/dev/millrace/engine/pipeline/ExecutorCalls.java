@@ -24,7 +24,10 @@ public final class ExecutorCalls {
     this(requests.environment(), requests::submit);
   }
 
-  /** For plugins, which see the executor only as a task runner. */
+  /**
+   * Creates an instance for a plugin. Plugins get a plain {@link Executor} instead of the request
+   * ring.
+   */
   public ExecutorCalls(Executor executor) {
     this(Environment.SYSTEM, executor);
   }

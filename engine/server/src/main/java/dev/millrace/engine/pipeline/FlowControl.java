@@ -8,8 +8,11 @@ import dev.millrace.engine.net.Connection.Wait;
 import java.util.function.LongSupplier;
 
 /**
- * Pauses a client that has too many unread replies (law L7). Also tells each connection why its
- * requests are waiting, so that the input and output buffer limits cannot deadlock.
+ * Pauses a client that has too many unread replies (law L7).
+ *
+ * <p>Also tells each connection why its requests are waiting, so that the connection can decide
+ * whether to keep reading. A pipelining client may read no reply until it has sent all requests. If
+ * the server stopped reading too, each side would wait for the other forever.
  *
  * <p>Owned by: executor thread.
  */
@@ -63,7 +66,7 @@ final class FlowControl {
     }
     return switch (client.hold()) {
       case UNREAD_REPLIES -> Wait.READER;
-      // If no pause is active, the client is waiting for the disk or a migration.
+      // PAUSE also covers waiting for the disk or a migration, which counts as server-side work.
       case PAUSE -> clients.pauses().isPaused(clockMillis.getAsLong()) ? Wait.EVENT : Wait.SERVER;
       case NONE, PREPARATION, RELEASED -> Wait.SERVER;
     };

@@ -38,7 +38,8 @@ public final class LookAhead {
   private final long[] entries = new long[GROUP];
   private int found;
 
-  // Collection members still to be prefetched. Their hash buckets are already loaded.
+  // The collection members, such as hash fields, that still have to be prefetched. Each is given by
+  // its hash table and its hash. Their buckets are already prefetched.
   private final long[] dicts = new long[GROUP];
   private final long[] memberHashes = new long[GROUP];
   private int members;
@@ -51,9 +52,10 @@ public final class LookAhead {
   }
 
   /**
-   * Called before the group of commands at index {@code from} runs. Prefetches that group's key
-   * entries and collection members, and the next group's hash buckets. The first group was already
-   * prefetched when the batch was dequeued.
+   * Prefetches data just before the executor runs the next {@link #GROUP} commands, which start at
+   * index {@code from}. For those commands, it loads the key entries and collection members. For
+   * the group after them, it loads the hash buckets. The batch's first group was already prefetched
+   * when the batch was dequeued.
    */
   public void advance(RequestBuffer batch, int from, int databaseIndex) {
     if (from > 0) {

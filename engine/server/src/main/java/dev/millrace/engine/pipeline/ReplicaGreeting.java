@@ -3,10 +3,10 @@ package dev.millrace.engine.pipeline;
 import dev.millrace.engine.command.Client;
 
 /**
- * Lets a replica attach to a master that cannot write to its disk. Such a master must fail PING,
- * for the sake of health checks. But a replica's handshake also starts with PING, and tolerates
- * only three specific errors. A connection's first PING therefore gets a tolerated error, with the
- * real cause appended.
+ * Lets a replica attach to a master that cannot write to its disk. Such a master must answer PING
+ * with an error, so that health checks notice the problem. But a replica's handshake also starts
+ * with PING, and the replica gives up on all but three specific errors. So if PING is a
+ * connection's first command, it gets one of those three errors, with the real cause appended.
  *
  * <p>Stateless; any thread.
  */
@@ -16,14 +16,15 @@ final class ReplicaGreeting {
   private ReplicaGreeting() {}
 
   /**
-   * Returns the error reply for a refused PING, in a form that a connecting replica tolerates if
-   * the cause is MISCONF.
+   * Returns the error reply for a refused PING. If this is the connection's first command, a
+   * MISCONF error is reworded so that a replica continues its handshake.
    */
   static String refusal(Client client, String reason) {
     if (client.commands() > 0 || !reason.startsWith("MISCONF")) {
       return reason;
     }
-    // A replica reads only 255 bytes of a line, and would parse the rest as the next reply.
+    // Send only the first sentence. A replica reads at most 255 bytes of a line, and would mistake
+    // the rest for the next reply.
     int firstSentence = reason.indexOf(". ");
     return TOLERATED + (firstSentence < 0 ? reason : reason.substring(0, firstSentence));
   }

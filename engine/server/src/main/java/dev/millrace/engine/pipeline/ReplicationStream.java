@@ -129,8 +129,9 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Sets the callback that runs when a segment is about to start without a needed SELECT. Stock
-   * Redis would replay such a segment into the wrong database.
+   * Sets the callback that reports a segment that stock Redis would replay into the wrong database.
+   * Redis starts each file in database 0. On a replica, however, a segment can start without a
+   * SELECT while another database is selected.
    */
   public void onMisread(LongConsumer segment) {
     onMisread = segment;
@@ -250,8 +251,9 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Continues the AOF's last segment after a restart. The next {@link #roll} then ends that
-   * segment, even if nothing was appended since the restart.
+   * Records where the AOF's last segment begins, so that a restarted server keeps appending to that
+   * segment. The next {@link #roll} ends the segment, even if nothing was appended since the
+   * restart.
    *
    * @param start replication offset of the segment's first byte
    */

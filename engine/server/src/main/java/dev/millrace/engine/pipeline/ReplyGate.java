@@ -42,7 +42,10 @@ public final class ReplyGate {
     @Nullable RequestBatch completes;
     boolean closeAfter;
 
-    /** Set only in a barrier entry, which has no reply and blocks the entries after it. */
+    /**
+     * Set only by {@link ReplyGate#holdWhile}. Such an entry carries no reply. It holds back all
+     * later entries while this condition is true.
+     */
     @Nullable BooleanSupplier isPending;
 
     boolean mayLeave(long safeOffset, long confirmedTicket) {
@@ -78,13 +81,15 @@ public final class ReplyGate {
   }
 
   /**
-   * Holds a client's unsent and future replies while {@code isPending} is true. Used when a command
-   * is persisted outside the AOF, such as by the RDB save after FLUSHALL. The client is not
-   * suspended, so this also works in a transaction or a script. Any replies held later queue behind
-   * this client's replies.
+   * Holds a client's unsent and future replies while {@code isPending} is true. This is for
+   * commands that are persisted outside the AOF. For example, the reply to FLUSHALL waits for the
+   * RDB save.
    *
-   * @param isPending may replace the condition from this client's previous call, so it must stay
-   *     true at least as long as that condition
+   * <p>The client keeps running commands, so this also works in a transaction or a script. All
+   * clients share one queue, so any reply that is held later also waits for this condition.
+   *
+   * @param isPending must stay true at least as long as the condition of this client's previous
+   *     call, because it may replace that condition
    */
   public void holdWhile(Client client, BooleanSupplier isPending) {
     if (client.connection() == null) {
@@ -116,7 +121,8 @@ public final class ReplyGate {
     boolean sawKeys = client.sawKeys();
     boolean gotMessage = client.gotMessage();
     client.gotMessage(false);
-    // Keep sawData set while a command waits: its later reply may contain data it has already read.
+    // Clear sawData only once the batch is finished. A waiting command may have read data already,
+    // and its reply will expose that data later.
     client.sawData(sawData && completes == null);
     Connection connection = client.connection();
     if (connection == null) {
@@ -143,8 +149,8 @@ public final class ReplyGate {
   }
 
   /**
-   * Whether push messages (pub/sub, keyspace events, invalidations, MONITOR) must wait until {@code
-   * offset} is committed. Applies to followers too.
+   * Whether push messages must be held because {@code offset} is not committed yet. This covers
+   * Pub/Sub, keyspace events, invalidations and MONITOR, on both leaders and followers.
    */
   private boolean holdsMessage(long offset) {
     return commit.isSynchronous() && offset > commit.releasable();

@@ -105,17 +105,21 @@ public final class RequestRing {
     doorbell.ring();
   }
 
-  /** Wakes a sleeping executor on the caller's core and yields to it. Any thread. */
+  /**
+   * Lets a sleeping executor run on the caller's CPU core: binds the executor to that core, wakes
+   * it, and yields the core. Any thread.
+   */
   public void lendCore() {
     boolean isHere = affinity.bindHere();
     doorbell.ring();
-    // Yield instead of sleeping. A sleeping I/O thread would be woken on another core when the
-    // replies arrive.
+    // Hand over the core by yielding. If this I/O thread slept instead, Linux would wake it on
+    // another core when the replies arrive.
     if (isHere && !doorbell.isAsleep()) {
       environment.yieldCore();
     }
     if (!doorbell.isAsleep()) {
-      // The executor may be running a long command, so let Linux move it off this busy core.
+      // The executor has not finished, and may be running a long command. This thread needs the
+      // core again, so let Linux move the executor to another one.
       affinity.release();
     }
   }
@@ -173,8 +177,8 @@ public final class RequestRing {
     }
     woken = false;
     if (!batchesToo || !ring.isAvailable(next)) {
-      // Unbind the executor from the I/O thread's core. No I/O thread is waiting for the coming
-      // work, which may take arbitrarily long.
+      // The executor woke for something other than a request batch. That work may take long, and no
+      // I/O thread is waiting for it, so stop borrowing an I/O thread's core.
       affinity.release();
     }
   }

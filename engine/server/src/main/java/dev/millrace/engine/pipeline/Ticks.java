@@ -16,8 +16,9 @@ public final class Ticks {
   static final long IDLE_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The time without activity after which the server counts as idle. Long enough to finish a
-   * request's follow-up work, and short enough that health checks cause few extra ticks.
+   * The server counts as idle after this long without activity. The delay gives the periodic jobs
+   * time to finish any work that a request left behind. It is short, so that health checks on an
+   * idle server cause few extra ticks.
    */
   private static final long IDLE_AFTER_NANOS = 3 * PERIOD_NANOS;
 
@@ -43,8 +44,8 @@ public final class Ticks {
   }
 
   /**
-   * Records executor activity and restores the normal tick rate, because the activity may have set
-   * a timer.
+   * Records that the executor did some work, and returns to ten ticks a second. The work may have
+   * set a timer, such as a key's expiry, which must not wait for the slow idle tick.
    */
   void active(long now) {
     activeNanos = now;

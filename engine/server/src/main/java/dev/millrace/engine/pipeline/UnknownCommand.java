@@ -13,7 +13,7 @@ final class UnknownCommand {
   static String refusal(Request request, boolean asRedis70) {
     String feature = AbsentFeatures.of(shown(request, 0));
     if (feature != null && !asRedis70) {
-      // Client libraries detect a missing module by this prefix.
+      // Keep the prefix "ERR unknown command". Client libraries use it to detect a missing module.
       return "ERR unknown command '"
           + shown(request, 0)
           + "': Millrace does not support "

@@ -9,12 +9,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects commands from a master or an AOF that this server cannot execute. The command succeeded
- * at its source, so an error here means that either the data differs or this server does not
- * support that form of the command.
+ * Detects commands from a master or an AOF that this server cannot execute. Such a command
+ * succeeded on the server that first ran it. If it fails here, either the data differs, or this
+ * server does not support that form of the command.
  *
- * <p>An unknown option can cause any kind of error (XADD parses it as an invalid ID), so every
- * error counts as unsupported unless it is declared by {@link CommandError#ofData}.
+ * <p>The error text cannot tell the two cases apart. For example, XADD reports an unknown option as
+ * an invalid ID. So only an error created by {@link CommandError#ofData} is blamed on the data, and
+ * every other error means that the command is unsupported.
  *
  * <p>Stateless.
  */
@@ -27,8 +28,8 @@ public final class Unsupported {
   /**
    * Describes a command that is unknown or has the wrong arity; otherwise returns null.
    *
-   * @param queued whether the command may be in a transaction, where even a malformed PING aborts
-   *     the EXEC
+   * @param queued whether the command may be in a transaction. If so, a wrong arity is reported
+   *     even for a harmless command such as PING, because it aborts the whole transaction.
    */
   public static @Nullable String byDeclaration(Request request, boolean queued) {
     Command command = (Command) request.command();
@@ -79,8 +80,9 @@ public final class Unsupported {
   }
 
   /**
-   * Whether a failure of this command can make the dataset diverge. Scripts are excluded, because a
-   * master propagates failed scripts too. REPLCONF and PUBLISH change no data.
+   * Whether this server's dataset can diverge from the master's if this command fails. False for
+   * commands that change no data, such as REPLCONF and PUBLISH. Also false for scripts, because a
+   * propagated script may have failed on the master too.
    */
   private static boolean matters(Command command) {
     return command.isWrite() || command.name().equals("select") || command.name().equals("multi");

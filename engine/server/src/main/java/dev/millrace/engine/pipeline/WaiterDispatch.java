@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * are checked again, and its keys are tried in argument order. With {@code redis-version 7.0} the
  * command is not checked again, and uses the key that became ready first.
  *
- * <p>Each attempt to serve the command is propagated separately. A {@link CallObserver} is notified
- * only at the end, with the total time of all attempts.
+ * <p>Serving a command may take several attempts. The writes of each attempt are propagated
+ * separately. A {@link CallObserver} is notified only at the end, with the total time of all
+ * attempts.
  *
  * <p>Owned by: executor thread.
  */
@@ -52,7 +53,7 @@ final class WaiterDispatch {
 
     @Override
     public void run(Call call) {
-      answered = true; // stays true if the attempt throws an error reply
+      answered = true; // a thrown error also counts as a reply
       for (int key = firstKey; key < firstKey + keys; key++) {
         if (Objects.requireNonNull(attempt).attempt(call, key)) {
           return;
@@ -95,7 +96,7 @@ final class WaiterDispatch {
    */
   boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
     long startNanos = environment.nanoTime();
-    dispatcher.flushEffects(); // propagate earlier expirations separately
+    dispatcher.flushEffects(); // keep earlier expirations apart from this command's writes
     client.selectBlocked(served);
     Command command = wait.command();
     String refusal = call.repliesAsRedis70() ? null : refusalNow(client, command);
@@ -124,12 +125,12 @@ final class WaiterDispatch {
     return answered;
   }
 
-  /** Why the blocked command may no longer run, or null. */
+  /** Checks a blocked command again before it resumes. Returns the error, or null if it may run. */
   private @Nullable String refusalNow(Client client, Command command) {
     String denied =
         client.user().mayDoAll() ? null : dispatcher.access().refusal(client, served, command);
-    // Reads skip the server-state check: the dataset load that made the key ready may still be
-    // running.
+    // Check the server's state only for writes. Loading a dataset can make a key ready, and a read
+    // must not be refused just because that load is still running.
     return denied != null || !command.isWrite()
         ? denied
         : dispatcher.refusal(command, Asked.TO_RESUME);

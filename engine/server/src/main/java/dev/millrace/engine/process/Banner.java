@@ -18,7 +18,8 @@ final class Banner {
   static void log(Config config) {
     long plain = config.network.port.value();
     long port = plain != 0 ? plain : config.tls.port.value();
-    // The launcher detects a terminal, because doing so in Java would slow startup noticeably.
+    // The launcher sets this property when it runs on a terminal. Detecting a terminal in Java
+    // would slow startup noticeably.
     boolean isSeen = Boolean.getBoolean("millrace.terminal") && !config.server.logfile.isSet();
     if (isSeen || config.server.alwaysShowLogo.value()) {
       LOG.info(

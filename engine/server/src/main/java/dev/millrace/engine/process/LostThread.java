@@ -6,9 +6,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs uncaught exceptions, and halts the process if the Java heap is full or no thread can be
- * created. A server that has lost a thread would otherwise accept clients but never reply, and
- * would not be restarted. The launcher already makes the JVM exit on a failed heap allocation; this
- * class handles an OutOfMemoryError thrown by Java code.
+ * created. Without the halt, a server with a dead thread would accept clients but never reply, and
+ * no supervisor would restart it.
+ *
+ * <p>The launcher already tells the JVM to exit when a heap allocation fails. That option misses an
+ * OutOfMemoryError that Java code throws, so this class handles that case.
  *
  * <p>Threads: any.
  */

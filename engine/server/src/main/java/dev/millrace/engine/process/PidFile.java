@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes the {@code pidfile} at startup and deletes it at shutdown. As in Redis, a failure to write
- * it does not stop the server. Another process's PID file is not replaced until that process exits,
- * because an init script would then stop the wrong server.
+ * it does not stop the server. If the file names another running process, it is written only after
+ * that process exits. Overwriting it earlier would make an init script stop the wrong server.
  */
 final class PidFile {
   private static final Logger LOG = LoggerFactory.getLogger(PidFile.class);
@@ -48,8 +48,9 @@ final class PidFile {
   }
 
   /**
-   * The live process that owns the PID file. Ignores a process that started after the file was
-   * written (PID reuse), and a wrapper script that started this server.
+   * Returns the running process that the PID file names, if any. A process that started after the
+   * file was written does not count, because it merely reuses the PID. Nor does a wrapper script
+   * that started this server.
    */
   private static Optional<ProcessHandle> owner(Path file) throws IOException {
     if (!Files.isRegularFile(file)) {
@@ -62,7 +63,7 @@ final class PidFile {
     Instant written = Files.getLastModifiedTime(file).toInstant();
     return ProcessHandle.of(Long.parseLong(pid))
         .filter(process -> !isThisOrAnAncestor(process))
-        // A zombie has no command line.
+        // Ignore a zombie process, which is recognized by having no command line.
         .filter(process -> process.info().commandLine().isPresent())
         .filter(process -> process.info().startInstant().filter(written::isAfter).isPresent());
   }

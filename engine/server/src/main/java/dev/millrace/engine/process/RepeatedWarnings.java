@@ -27,8 +27,8 @@ final class RepeatedWarnings extends TurboFilter {
   private static final Pattern REPETITIONS = Pattern.compile(" \\(Repeated [^)]*\\)");
 
   /**
-   * Matches Ratis warnings that are never logged. The voter already reports DNS and permission
-   * errors itself, and "Follower failed" accompanies every other failure.
+   * Matches the Ratis warnings to suppress entirely, because they add nothing. Millrace's voter
+   * reports DNS and permission errors itself. "Follower failed" always comes with another warning.
    */
   private static final Pattern REDUNDANT =
       Pattern.compile("Unable to resolve host|PERMISSION_DENIED|Follower failed");

@@ -43,7 +43,8 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     out.start();
     boolean quiet = Boolean.getBoolean(OwnProcess.QUIET);
     context.getLogger("dev.millrace").setLevel(quiet ? Level.ERROR : Level.INFO);
-    // Netty would warn about every client that disconnects before our close_notify.
+    // Hide Netty's TLS warnings. It warns whenever a client disconnects before the server has sent
+    // its close_notify alert.
     context.getLogger("io.netty.handler.ssl").setLevel(Level.ERROR);
     // Silence the S3 client, which could print lines of a credentials file to standard output.
     context.getLogger("software.amazon").setLevel(Level.OFF);

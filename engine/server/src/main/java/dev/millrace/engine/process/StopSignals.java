@@ -134,7 +134,7 @@ public final class StopSignals {
             lifecycle.isShuttingDown() ? Lifecycle.Shutdown.DEFAULT : how,
             reason -> {
               goesOn.run();
-              // The executor must not block on file I/O.
+              // Updating the directory locks does file I/O, so keep it off the executor.
               environment.newThread("goes-on", () -> ending.accept(false)).start();
             }));
   }

@@ -60,7 +60,10 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     return overflowed;
   }
 
-  /** The number of bytes written but not flushed. Can be passed to {@link #truncate} later. */
+  /**
+   * The number of bytes written since the last flush. Pass this value to {@link #truncate} later to
+   * discard what was written in between.
+   */
   public long bytesPending() {
     return tail == null ? 0 : sealedBytes + (at - tail.address());
   }
@@ -259,8 +262,9 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Hints at the size of the next reply, so that an empty chain can start with a buffer that fits
-   * it. A contiguous reply can share one system call with other clients' replies.
+   * Announces the size of the next reply, so that an empty chain can start with a buffer that holds
+   * the whole reply. A reply in a single buffer is cheaper to send, because it can share a system
+   * call with other clients' replies.
    */
   final void expect(long bytes) {
     if (tail == null) {

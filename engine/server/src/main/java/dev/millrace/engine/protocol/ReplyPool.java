@@ -16,7 +16,10 @@ public final class ReplyPool implements AutoCloseable {
   /** The default buffer size. */
   public static final int SMALL_BYTES = 16 * 1024;
 
-  /** Fits any string below the zero-copy threshold, including its header. */
+  /**
+   * A buffer of this size fits the longest string that is copied into a reply, plus its header.
+   * Longer strings are sent without copying.
+   */
   static final int MEDIUM_BYTES = 36 * 1024;
 
   /** Size of the buffers a big value is spread over. */

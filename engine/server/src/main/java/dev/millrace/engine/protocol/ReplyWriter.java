@@ -238,8 +238,9 @@ public final class ReplyWriter extends ReplyChain {
   }
 
   /**
-   * Adds the header and CRLF to a bulk string whose text is already at {@code at + 5}. Those five
-   * bytes fit a header with a two-digit length. For a one-digit length the text is moved down.
+   * Completes a bulk string by adding its header and the final CRLF. The caller has already written
+   * the text at {@code at + 5}, which leaves room for a header such as {@code $12\r\n}. If the
+   * length has only one digit, the text is moved back by one byte.
    */
   private void bulkWritten(int length) {
     long text = writeHeader(at, (byte) '$', length);
@@ -291,7 +292,10 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** Starts a verbatim string of unknown length: call {@link #part}, then {@link #endVerbatim}. */
+  /**
+   * Starts a verbatim string whose length is not known yet. Append its text with {@link #part}, and
+   * finish it with {@link #endVerbatim}.
+   */
   public void beginVerbatim(String format) {
     begin();
     partsFrom = bytesPending();

@@ -236,7 +236,8 @@ public class RequestBuffer implements AutoCloseable {
     for (int i = 0; request.wireLength() == 0 && i < request.argc(); i++) {
       needed += request.length(i);
     }
-    // Up to DOUBLING_BYTES_MAX, doubling the capacity cannot overflow an int.
+    // The buffer grows by doubling. That cannot overflow an int as long as no more than
+    // DOUBLING_BYTES_MAX bytes are needed.
     return needed <= capacity || needed <= DOUBLING_BYTES_MAX || fitsByOneStep(request, needed);
   }
 
@@ -360,7 +361,10 @@ public class RequestBuffer implements AutoCloseable {
     expected = (int) Math.min(end, RequestLimits.COMMAND_BYTES_MAX);
   }
 
-  /** Truncates after the last complete command, once the rest has moved to another buffer. */
+  /**
+   * Drops the bytes after the last complete command. The caller has already copied them to another
+   * buffer.
+   */
   final void cut(int filledBytes) {
     filled = filledBytes;
     argumentCount = firstArgument[count];

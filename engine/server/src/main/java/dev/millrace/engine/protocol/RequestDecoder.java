@@ -37,7 +37,7 @@ public final class RequestDecoder {
   /** Set while the client must authenticate before anything else. */
   private boolean restricted;
 
-  /** Disables the argument length limit, because a master may send arguments of any length. */
+  /** Whether the limit on argument length is off. A master may send arguments of any length. */
   private boolean unlimitedBulk;
 
   /**
@@ -349,7 +349,7 @@ public final class RequestDecoder {
    */
   private int find(RequestBuffer in, byte wanted, ProtocolError tooLong) {
     long base = in.base();
-    // Redis reports an error only after seeing one byte more than the limit.
+    // Scan one byte past the limit, because Redis rejects a long line only after seeing that byte.
     int end = (int) Math.min(in.filled(), (long) position + RequestLimits.LINE_BYTES + 1);
     int i = Math.max(scanned, position);
     while (i < end) {
@@ -404,7 +404,8 @@ public final class RequestDecoder {
       }
       value = value * 10 + digit;
     }
-    // Nineteen digits fit in an unsigned long, so overflow shows as a negative value.
+    // The number has at most 19 digits, so it is below 2^64. If it exceeded Long.MAX_VALUE, the
+    // value has therefore wrapped around to a negative number.
     if (negative) {
       return value < 0 && value != Long.MIN_VALUE ? NOT_A_NUMBER : -value;
     }

@@ -74,7 +74,7 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
 
   @Override
   public void ran(Client client, Request request, Command command, long nanos) {
-    // A blocked command was already shown when it blocked.
+    // Skip a command that was blocked, because waits() has already shown it.
     if (!watching.isEmpty() && !(client.blocker() instanceof KeyWait)) {
       showUnlessHidden(client, request, command);
     }

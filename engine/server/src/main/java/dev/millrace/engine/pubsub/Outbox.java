@@ -103,14 +103,14 @@ public final class Outbox implements OutputBound {
 
   /** Sends RESP-encoded bytes given in two parts. */
   public void send(Client client, long head, long headBytes, long tail, long tailBytes) {
-    // Defer the message while replies are suppressed, or it would be discarded with the current
-    // reply.
+    // If the client's replies are being suppressed, defer the message. Otherwise it would be
+    // discarded together with the current reply.
     write(client, head, headBytes, tail, tailBytes, client.dropsReplies());
   }
 
   /**
-   * Enables deferral: a message for the client whose command is running then waits until {@link
-   * #unitEnded}.
+   * Tells this class which client's command is running. A message published to that client is then
+   * deferred until {@link #unitEnded}, so that it does not land inside the command's reply.
    */
   void deferMessagesTo(Supplier<@Nullable Client> runningClient) {
     running = runningClient;
@@ -137,7 +137,7 @@ public final class Outbox implements OutputBound {
   private void write(
       Client client, long head, long headBytes, long tail, long tailBytes, boolean deferred) {
     if (client.isClosing() || client.isReplica()) {
-      // A replica must receive only the replication stream (law L1).
+      // Drop the message. A replica must receive nothing but the replication stream (law L1).
       return;
     }
     if (deferred) {

@@ -19,7 +19,8 @@ final class TopicTable {
 
   private final SlabAllocator memory;
 
-  // There are roundSize + split buckets; those from split to roundSize are not yet split.
+  // The buckets, stored in pages. The table doubles from roundSize buckets by splitting them one at
+  // a time. The first 'split' buckets are done, so there are now roundSize + split buckets.
   private @Nullable Topic[][] pages = {new @Nullable Topic[PAGE]};
   private int roundSize = 1;
   private int split;

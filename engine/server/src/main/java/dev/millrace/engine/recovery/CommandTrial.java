@@ -121,7 +121,10 @@ public final class CommandTrial implements AutoCloseable {
     }
   }
 
-  /** Empties the scratch dataset. On an empty dataset, a command can create only its first key. */
+  /**
+   * Empties the scratch dataset after a dry run. Deleting the command's first key is enough,
+   * because a command can create no other key in an empty dataset.
+   */
   private static void clear(Dataset dataset, int key) {
     Call call = dataset.call;
     Database database = call.database();

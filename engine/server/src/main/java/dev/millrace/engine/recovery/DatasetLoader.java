@@ -70,9 +70,11 @@ public final class DatasetLoader {
   }
 
   /**
-   * Loads the newest base snapshot of {@code log} and replays the AOF up to offset {@code to}. A
-   * command with unsupported arguments is skipped with a warning, because the server's own AOF must
-   * always load. Earlier releases stored such commands when their master sent them.
+   * Loads the newest base snapshot of {@code log} and replays the AOF up to offset {@code to}.
+   *
+   * <p>The AOF may hold commands with unsupported arguments, because earlier releases stored them
+   * as received from their master. Such commands are skipped with a warning, because a server must
+   * always be able to load its own AOF.
    *
    * @return the database selected at {@code to}
    */
@@ -231,7 +233,8 @@ public final class DatasetLoader {
       throw new IOException(file + ": " + e.getMessage(), e);
     }
     boolean kept = expiredBefore == KeyspaceLoader.KEEP_EXPIRED;
-    // Do not count expired keys. They stay until a DEL is propagated, but clients cannot see them.
+    // Do not report expired keys as loaded, because clients cannot see them. They stay in memory
+    // only until their DEL is propagated.
     long visible = loader.keysLoaded() - (kept ? loader.keysExpired() : 0);
     dataset.loaded(visible, loader.keysExpired());
     return new LoadedRdb(loader, bytes);

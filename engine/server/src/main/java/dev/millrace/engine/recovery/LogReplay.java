@@ -140,8 +140,9 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   }
 
   /**
-   * Returns a command boundary outside any transaction. It is at or shortly before the offset where
-   * the last {@link #replay} ended or failed.
+   * Returns an offset from which the stream can be scanned again after {@link #replay} ended or
+   * failed. The offset is between two commands, outside any transaction, and at or shortly before
+   * the point where the replay stopped.
    */
   long betweenUnits() {
     return betweenUnits;

@@ -9,7 +9,7 @@ final class NoCommandException extends IOException {
   /**
    * Creates the exception.
    *
-   * @param offset at or shortly before the end of the last valid command
+   * @param offset where the last valid command ends, or a slightly earlier offset
    */
   NoCommandException(long offset, String mistake) {
     super("the AOF contains no valid command after offset " + offset + ": " + mistake);

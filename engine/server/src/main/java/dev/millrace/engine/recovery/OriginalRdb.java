@@ -20,8 +20,8 @@ final class OriginalRdb {
   private OriginalRdb() {}
 
   /**
-   * Keeps a copy named after the file's modification time, so that reloading the same file adds no
-   * second copy.
+   * Keeps a copy of the file. The copy's name contains the file's modification time, so loading the
+   * same file again does not create a second copy.
    */
   static void keep(Path file) throws IOException {
     long modified = Files.getLastModifiedTime(file).toMillis();

@@ -71,8 +71,11 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
 
   /**
    * Finds a single-file AOF written by Redis before version 7. Returns null if there is none, or if
-   * the AOF directory holds another AOF. Leftovers of an interrupted upgrade to version 7 do not
-   * count as another AOF: a temporary file, or a manifest that lists only the unmoved single file.
+   * the AOF directory holds another AOF.
+   *
+   * <p>Redis 7 upgrades such a file by moving it into the AOF directory. An interrupted upgrade can
+   * leave a temporary file there, or a manifest that lists only the file that was to be moved.
+   * Neither counts as another AOF.
    */
   public static @Nullable Path singleFile(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
@@ -94,7 +97,10 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     return isListed || !isOther ? single : null;
   }
 
-  /** Treats the files in the AOF manifest as a Redis AOF, even if Millrace wrote them. */
+  /**
+   * Returns the AOF made of the files that the manifest lists. Unlike {@link #find}, it also
+   * accepts files that Millrace wrote.
+   */
   public static RedisLog listed(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
     Path manifest = manifest(directory, config.persistence.appendfilename.value());
@@ -181,8 +187,9 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
   }
 
   /**
-   * Returns a lookup that also knows renamed commands, because redis-server writes the new name to
-   * its AOF.
+   * Returns a lookup that accepts both the original command names and those set by {@code
+   * rename-command}. This is needed because redis-server writes a renamed command to its AOF under
+   * the new name.
    */
   private static CommandLookup lookup(CommandTable commands) {
     TypedNames typed = commands.typed();
@@ -238,7 +245,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
         replay.tells(all -> progress.read(before + rdb + all - replayed));
         end = replay(file, size, rdb);
       } catch (UnsupportedCommandException e) {
-        // The file is intact: redis-check-aof is the wrong advice.
+        // The file is not corrupt, so do not recommend redis-check-aof.
         throw new IOException(
             "Cannot load the append only file "
                 + file
@@ -323,7 +330,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       ByteBuffer begin = ByteBuffer.allocate(RdbFormat.MAGIC_BYTES);
       while (begin.hasRemaining() && channel.read(begin) > 0) {
-        // Short reads are possible, if only in theory.
+        // Keep reading, because one read may return fewer bytes than requested.
       }
       return RdbFormat.isMagic(begin.flip());
     }

@@ -59,7 +59,8 @@ public final class RedisLogFile {
       }
     }
     if (found != null) {
-      // The scanner found nothing wrong, but the replay is stricter, so report the replay's error.
+      // The replay failed, yet this scan found no truncated or malformed command. The replay's
+      // parser is stricter, so report its error.
       throw found;
     }
     return whole;

@@ -22,7 +22,7 @@ public record RedisManifest(List<String> files) {
   private static final int LINE_CHARS_MAX = 1024;
   private static final String WRONG_FORMAT = "Invalid AOF manifest file format";
 
-  /** Whether this is the name of a Millrace base or segment. */
+  /** Whether Millrace uses this file name for a base snapshot or an AOF segment. */
   public static boolean isOurs(String file) {
     return BaseName.parse(file).isPresent() || SegmentName.parse(file).isPresent();
   }

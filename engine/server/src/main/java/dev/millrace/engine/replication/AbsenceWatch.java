@@ -26,8 +26,8 @@ final class AbsenceWatch {
   private static final Logger LOG = LoggerFactory.getLogger(AbsenceWatch.class);
   private static final long SECOND_MILLIS = 1000;
 
-  // Also check after the stream grows this much, because a write burst can use up a replica's
-  // retention within a second.
+  // Replicas are checked once a second, and also whenever the stream has grown by this much. In a
+  // write burst, a replica's offset can drop out of the retained stream within one second.
   private static final long CHECK_BYTES = 256 << 10;
 
   private final Replication replication;
@@ -37,8 +37,8 @@ final class AbsenceWatch {
   private final LongSupplier backlogBytes;
   private final WriteRate rate = new WriteRate();
 
-  // Whether this server was a master (not an intermediate replica) when the listed replicas were
-  // connected.
+  // Whether the listed replicas followed this server as a master. False if this server was itself a
+  // replica at the time.
   private boolean ofMaster;
   private @Nullable ReplicationId rateId;
   private long checkedMillis;

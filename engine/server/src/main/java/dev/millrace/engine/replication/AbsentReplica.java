@@ -22,8 +22,9 @@ record AbsentReplica(
     Outlook.State reported) {
 
   /**
-   * The most sent but unacknowledged data that is retained for a replica. It guards against wrong
-   * ACKs, and is larger than the socket and replica buffers.
+   * Limits how far behind the sent offset the AOF is retained for a replica. Otherwise a replica
+   * that acknowledges a wrong, low offset could retain any amount. The limit is larger than what
+   * the socket and the replica can buffer.
    */
   private static final long UNACKNOWLEDGED_BYTES_MAX = 512L << 20;
 
@@ -49,8 +50,8 @@ record AbsentReplica(
   }
 
   /**
-   * Returns this entry as it should be restored if the server crashes at {@code nowMillis}. The
-   * sent offset is then unknown.
+   * Returns the entry to save in case this server crashes at {@code nowMillis}. The entry marks the
+   * sent offset as unknown, because more data may be sent after it is saved.
    */
   AbsentReplica afterCrash(long nowMillis) {
     return new AbsentReplica(address, id, offset, Long.MAX_VALUE, nowMillis, reported);

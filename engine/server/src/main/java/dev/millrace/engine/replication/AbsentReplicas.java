@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
  */
 final class AbsentReplicas {
   /**
-   * Bounds the list (law L7), because a containerized replica may get a new address at every
-   * restart.
+   * The maximum number of entries (law L7). A replica in a container may get a new address at every
+   * restart, so the list could otherwise grow forever.
    */
   static final int ENTRIES_MAX = 64;
 

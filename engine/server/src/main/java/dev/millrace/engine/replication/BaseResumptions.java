@@ -86,8 +86,8 @@ final class BaseResumptions {
   }
 
   /**
-   * Sends the identity of a base snapshot and retains the snapshot, if the replica can resume
-   * interrupted transfers.
+   * Makes a snapshot transfer resumable: tells the replica which base snapshot it will get, and
+   * retains that snapshot on disk. Does nothing if the replica cannot resume transfers.
    *
    * @param sender the sender for the snapshot's connection, which may be the replica's second
    *     connection

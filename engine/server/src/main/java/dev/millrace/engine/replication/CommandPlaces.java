@@ -36,11 +36,11 @@ final class CommandPlaces {
   }
 
   /**
-   * Checks that a PSYNC offset is on a command boundary. An offset outside the retained stream
-   * passes here, because the resync policy rejects it later.
+   * Checks that a PSYNC offset is on a command boundary. An offset that is in neither the backlog
+   * nor the AOF cannot be checked. It is reported as valid, and the resync policy rejects it later.
    *
-   * @param isBetween receives the result on the executor; synchronously unless the AOF has to be
-   *     read
+   * @param isBetween receives the result on the executor. It is called before this method returns,
+   *     unless the AOF has to be read.
    */
   void check(long offset, DiskLog log, Consumer<Boolean> isBetween) {
     SegmentedLog open = log.isRunning() ? log.require() : null;
@@ -57,8 +57,9 @@ final class CommandPlaces {
   }
 
   /**
-   * Checks that the backlog has CRLF just before the offset and {@code *} at the offset. Does not
-   * detect an offset inside a transaction, which would require reading the whole preceding stream.
+   * Whether a command seems to start at this offset of the backlog: the byte there is {@code *},
+   * and CRLF precedes it. An offset inside a transaction passes too, because detecting it would
+   * require reading the whole preceding stream.
    */
   private boolean isInMemory(long offset) {
     long from = Math.max(backlog.held().start(), offset - LINE_END_BYTES);
@@ -84,7 +85,7 @@ final class CommandPlaces {
       log.checks().checkFrom(offset);
       return offset < log.held().start() || UnitPlaces.isBetween(log, new UnitScanner(), offset);
     } catch (IOException | RuntimeException e) {
-      // The transfer will hit the same error and report it.
+      // Accept the offset. Sending the AOF to the replica will hit the same error and report it.
       LOG.debug("cannot read the AOF up to offset {}", offset, e);
       return true;
     }

@@ -189,7 +189,10 @@ public final class Failover {
     }
   }
 
-  /** Whether there are candidate replicas but none of them can accept writes. */
+  /**
+   * Whether waiting is pointless: possible failover targets are connected, but none of them could
+   * accept writes as a master.
+   */
   private boolean isHopeless() {
     List<Replica> candidates =
         replication.replicas().attached().stream()

@@ -17,8 +17,9 @@ final class FeederPacing implements Periodic {
   private static final long IDLE_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * The batching delay under heavy writes, which makes socket writes larger. It is no longer than a
-   * Redis event loop iteration under the same load.
+   * Under heavy writes, data for replicas is collected for this long, so that it goes out in fewer,
+   * larger socket writes. Redis delays it at least as long under the same load, by one event loop
+   * iteration.
    */
   private static final long BUSY_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -74,8 +75,9 @@ final class FeederPacing implements Periodic {
     lastMillis = nowMillis;
     lastWritten = written;
 
-    // With synchronous replication, send before the AOF write, because clients are waiting for the
-    // replicas. This is safe because replicas do not automatically follow a restarted leader.
+    // With synchronous replication, clients wait for the replicas, so send data without waiting for
+    // the AOF write. A crash can then leave a replica ahead of its leader. That is safe, because
+    // replicas do not automatically follow a restarted leader.
     boolean isSynchronous = replication.commit().isSynchronous();
     boolean awaitsJournal = !isSynchronous && Math.abs(nowMillis - progressMillis) < STALL_MILLIS;
     feeder.order(awaitsJournal ? Feeder.Order.AFTER_JOURNAL : Feeder.Order.AT_ONCE);

@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses a base snapshot for each replica that needs a full sync. The newest snapshot is reused if
  * there were no writes since it was taken. A snapshot in progress is shared if there were only a
- * few. Otherwise a new snapshot is taken. The replication stream supplies the writes after the
- * snapshot.
+ * few writes since it began. Otherwise a new snapshot is taken. The replica gets the later writes
+ * from the replication stream.
  *
- * <p>A full disk must not block full syncs, because they are how data is moved off that disk. If a
- * new snapshot does not fit on disk, it is written to memory. If that fails too, the newest
- * existing snapshot is sent, followed by all later writes.
+ * <p>Full syncs must work even when the disk is full, because an operator needs them to move the
+ * data to another server. If a new snapshot does not fit on disk, it is written to memory. If that
+ * fails too, the newest existing snapshot is sent, followed by all later writes.
  *
  * <p>Owned by: executor thread.
  */
@@ -62,9 +62,9 @@ public final class FullSyncs implements Slice {
   }
 
   /**
-   * The most bytes of writes that a running snapshot may lack for a new replica to share it. The
-   * replica gets those writes right after the snapshot. Beyond this limit, the replica waits for
-   * the next snapshot.
+   * A new replica shares a running snapshot only if at most this many bytes were written since the
+   * snapshot began. The replica gets those writes right after the snapshot. If more was written,
+   * the replica waits for the next snapshot.
    */
   private static final long SHARED_DESPITE_BYTES = 1 << 20;
 
@@ -89,8 +89,8 @@ public final class FullSyncs implements Slice {
   private final List<Asked> queue = new ArrayList<>();
 
   /**
-   * The snapshot source to try next. A failure moves on to the next fallback, and a success resets
-   * it.
+   * Where to get the next snapshot. After a failure, this advances to the next {@link Source}.
+   * After a success, it returns to the first.
    */
   private Source source = Source.NEW_BASE;
 
@@ -118,7 +118,10 @@ public final class FullSyncs implements Slice {
     this.mayTakeBase = mayTakeBase;
   }
 
-  /** About how many bytes a full sync would send, for the resync decision; 0 when unknown. */
+  /**
+   * Estimates how many bytes a full sync would send, or returns 0 if that is unknown. The estimate
+   * helps to choose between a partial resync and a full sync.
+   */
   public long datasetBytes() {
     return log.baseBytes();
   }
@@ -230,8 +233,8 @@ public final class FullSyncs implements Slice {
     if (all.isEmpty() || !keeper.maySendBase()) {
       return false;
     }
-    // Do not reuse an in-memory snapshot, which is freed after it is sent, or one from an AOF that
-    // needs repair.
+    // Do not reuse the snapshot if the AOF needs repair. Do not reuse it either if the AOF is in
+    // memory, because such a snapshot is freed once it has been sent.
     if (log.require().isInMemory() || log.require().checks().needsRepair()) {
       return false;
     }
@@ -262,8 +265,8 @@ public final class FullSyncs implements Slice {
 
     @Override
     public void cut(long offset) {
-      // Retain the AOF from the snapshot's offset, until the replica's transfer takes over the pin
-      // (law L4).
+      // The replica will need all writes after the snapshot, so protect them from deletion now (law
+      // L4). The pin is later passed to the transfer that sends the snapshot.
       pin = log.require().pinForReader(offset);
       waiting.cut(offset, bases.databaseAt(offset));
     }

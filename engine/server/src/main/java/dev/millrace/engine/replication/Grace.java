@@ -3,8 +3,9 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.retention.Claim;
 
 /**
- * The period after a replica disconnects during which the AOF is retained for it, however far it
- * lagged. A lagging replica can thus miss as many new writes as a caught-up replica could.
+ * The grace period of a disconnected replica. During this period the AOF is retained from the
+ * replica's offset on, however far the replica lagged. Only writes after the disconnect count
+ * toward the retention size, so a lagging replica can stay away as long as a caught-up one.
  *
  * @param replica the replica's last position
  * @param claim the part of the AOF retained for the replica

@@ -21,9 +21,9 @@ record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headro
   /** The lag states that the server log reports for a replica, from best to worst. */
   enum State {
     KEEPING_UP,
-    /** The replica's lag has passed ten seconds while growing. */
+    /** The replica's lag reached ten seconds and was still growing. */
     FALLING_BEHIND,
-    /** The lag is more than half of the amount at which the replica is disconnected. */
+    /** The replica has used more than half of the allowed lag. At the limit it is disconnected. */
     AT_RISK
   }
 

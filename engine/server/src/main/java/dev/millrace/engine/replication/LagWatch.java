@@ -132,8 +132,8 @@ final class LagWatch {
     long end = replication.offset();
     long bytes = lagBytes(replica);
     SegmentedLog log = replication.log().log();
-    // Measure from the sent offset, not the acknowledged one. The transfer retains the AOF from
-    // there, and loses that retention when the disk fills.
+    // Measure the remaining room from the sent offset, not the acknowledged one. A transfer needs
+    // the AOF only from the sent offset on, and fails if that part is deleted to free disk space.
     long pinned = Math.min(end, replica.sentOffset());
     Headroom onDisk = log == null ? null : log.headroom(Claim.connectedAt(pinned), end);
     Trend trend = trends.get(replica);

@@ -181,7 +181,8 @@ public final class MasterSide implements AutoCloseable {
   }
 
   private StreamPosition position(Role role, long askedOffset) {
-    // Do not answer as a master while loading: a replica has no master link yet at that point.
+    // A server without a master link is normally a master. During loading, however, a replica has
+    // no link yet either, so do not answer as a master then.
     return role.link() == null && !core.loading().isUnderWay()
         ? lags.position(askedOffset)
         : role.age().position(replication.history().id(), replication.offset(), askedOffset);

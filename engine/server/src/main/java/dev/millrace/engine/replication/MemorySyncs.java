@@ -76,8 +76,8 @@ final class MemorySyncs {
     LOG.warn(
         "The AOF's volume cannot take a new base: writing the snapshot for a full sync to memory");
     if (!stream.isFollowing()) {
-      // Force a SELECT for the replicas. Unlike a snapshot on disk, this one starts no new segment,
-      // which would begin with a SELECT.
+      // Force a SELECT, so that the replicas know the database of the next write. A snapshot on
+      // disk gets that SELECT by starting a new segment, but an in-memory snapshot starts none.
       stream.forgetSelected();
     }
     stream.publish();
@@ -99,7 +99,10 @@ final class MemorySyncs {
     replicas.forEach(replica -> replica.cut(offset, database));
   }
 
-  /** One replica's use of the snapshot. */
+  /**
+   * One replica's reference to the shared snapshot. Releasing the last reference frees the
+   * snapshot.
+   */
   private final class Share implements BaseFile.Content {
     private final FullSyncs.Waiting replica;
     private final MemoryBase base;

@@ -7,8 +7,9 @@ import dev.millrace.engine.pubsub.MessageRoute;
  * Propagates Pub/Sub messages in the replication stream, because replicas have their own
  * subscribers. The messages therefore also reach the AOF (law L1), where replay skips them.
  *
- * <p>Propagation begins only once a replica has connected. Otherwise, Sentinel messages to a
- * restarted former master would make its stream diverge from the new master's.
+ * <p>Nothing is propagated until a replica has connected. This protects a former master that
+ * restarts after a failover. Sentinels publish messages on that server, and appending them would
+ * make its stream diverge from the new master's.
  *
  * <p>Owned by: executor thread.
  */

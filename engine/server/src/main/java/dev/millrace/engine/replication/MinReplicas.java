@@ -66,8 +66,9 @@ public final class MinReplicas {
   }
 
   /**
-   * Whether the replica exceeds {@code min-replicas-max-lag}. Compares whole seconds, because
-   * replicas acknowledge only once a second.
+   * Whether the replica's oldest unacknowledged write is older than {@code min-replicas-max-lag}.
+   * The age is rounded down to whole seconds, because replicas acknowledge only once a second.
+   * {@code replica-max-staleness 0} turns this check off.
    */
   private boolean lags(Replica replica) {
     return settings.replicaMaxStaleness.value() > 0

@@ -32,8 +32,8 @@ record Outlook(
 
   static final double AT_RISK_SHARE = 0.5;
 
-  // The unused fraction of retention at which an at-risk replica counts as safe again. Well above
-  // AT_RISK_SHARE, because free disk space fluctuates.
+  // An at-risk replica counts as safe again once this fraction of the retention limit is unused.
+  // Free disk space fluctuates, so a value near AT_RISK_SHARE would make the state flap.
   private static final double SAFE_AGAIN_SHARE = 0.75;
 
   /**
@@ -79,7 +79,8 @@ record Outlook(
     OffsetRange log = sources.log();
     Headroom gap =
         Headroom.within(ResyncPolicy.allowedGap(sources), missed, ResyncPolicy.GAP_SETTING);
-    // Check only the AOF's start. An offset beyond its end will soon be written.
+    // Compare only with the AOF's start. An offset beyond the AOF's end counts as on disk too,
+    // because the AOF will soon reach it.
     boolean isOnDisk = onDisk != null && log != null && offset >= log.start();
     Headroom disk = onDisk != null && isOnDisk ? onDisk.limitedBy(gap) : memory;
     String timeSetting = ResyncPolicy.RETENTION_TIME_SETTING;
@@ -98,7 +99,11 @@ record Outlook(
         disk.millisShare() < disk.bytesShare() ? timeSetting : disk.setting());
   }
 
-  /** Whether ordinary retention is more than half used and the grace period would last longer. */
+  /**
+   * Whether to base the prediction on the grace period instead of the ordinary retention limits.
+   * True if the replica has used more than half of an ordinary limit, and the grace period gives it
+   * more time.
+   */
   private static boolean isLonger(Headroom grace, Headroom ordinary, double bytesPerSecond) {
     return Math.min(ordinary.bytesShare(), ordinary.millisShare()) < AT_RISK_SHARE
         && seconds(grace, bytesPerSecond) > seconds(ordinary, bytesPerSecond);
@@ -118,7 +123,10 @@ record Outlook(
     return leftShare < AT_RISK_SHARE ? State.AT_RISK : State.RESUMABLE;
   }
 
-  /** The next state to report, with hysteresis to avoid flapping at the threshold. */
+  /**
+   * Returns the state to report, given the last reported one. To avoid flapping, a replica returns
+   * to RESUMABLE only once it reaches {@link #SAFE_AGAIN_SHARE}.
+   */
   State stateAfter(State reported) {
     State now = state();
     boolean isBarelySafe = now == State.RESUMABLE && leftShare < SAFE_AGAIN_SHARE;

@@ -202,7 +202,8 @@ final class RdbChannels {
       if (main == null || stream == null || stream.isClosed()) {
         return;
       }
-      // The caller already retains the AOF from this offset (law L4).
+      // Start the stream at the snapshot's offset. The caller has already protected the AOF from
+      // deletion from that offset on (law L4).
       main.state(Replica.State.SEND_BASE_AND_STREAM);
       feeder.add(stream);
       stream.start(backlog.openReader(offset), offset);
@@ -253,9 +254,9 @@ final class RdbChannels {
         } else if (resync != null) {
           audit.lost(resync, sender.sentOffset());
         }
-        // Leave a backup client's connection open after the transfer. The client sends newlines
-        // until it has read everything. A closed socket would answer with a TCP reset, which
-        // discards the unread end of the RDB.
+        // Leave a backup client's connection open after the transfer, because the client sends
+        // keepalive newlines until it has read everything. A closed socket would answer a newline
+        // with a TCP reset, and the client would lose the unread end of the RDB.
         if (!sent || !channel.resumesBases()) {
           Replication.close(channel);
         }
@@ -278,8 +279,9 @@ final class RdbChannels {
   }
 
   /**
-   * Whether the RDB is being sent to an RDB-only client. Such a client may disconnect before the
-   * sender reports completion, so its disconnect must not be recorded as a failure.
+   * Whether the RDB is being sent to a client that wants no stream, such as {@code redis-cli
+   * --rdb}. Such a client disconnects once it has the RDB, possibly before the sender reports
+   * success. The disconnect must therefore not be recorded as a failure.
    */
   static boolean isSentDatasetAlone(Replica channel) {
     return channel.request() == Replica.Request.DATASET_ONLY

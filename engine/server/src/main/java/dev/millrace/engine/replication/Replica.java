@@ -21,8 +21,8 @@ public final class Replica {
     /** Has not requested the stream yet. */
     HANDSHAKE("handshake"),
     /**
-     * The replica was told to fetch the RDB over a second connection. Streaming waits for that
-     * request.
+     * The replica was told to request the RDB over a second connection. The stream does not start
+     * until the replica has done so.
      */
     WAIT_CHANNEL("wait_bgsave"),
     /** Waiting for a base to be written. */
@@ -242,7 +242,10 @@ public final class Replica {
     return has(Capability.RESUME_BASE) && !readsValkeyFormat();
   }
 
-  /** Whether this connection requested all keys. False for a replica's second (RDB) connection. */
+  /**
+   * Whether this connection requested an RDB with all keys. In a sync over two connections, only
+   * the main connection counts as the requester.
+   */
   boolean wantsWholeDataset() {
     return (request == Request.DATASET_AND_STREAM || request == Request.DATASET_ONLY)
         && wantedPart == Part.ALL;
@@ -332,7 +335,10 @@ public final class Replica {
     followedId = id;
   }
 
-  /** Whether the peer is a real replica server. Backup tools and slot imports announce no port. */
+  /**
+   * Whether the peer is a real replica, and not a backup tool or a slot import. Only a real replica
+   * announces a listening port.
+   */
   public boolean isServer() {
     return listeningPort > 0 && listeningPort <= PORT_MAX;
   }

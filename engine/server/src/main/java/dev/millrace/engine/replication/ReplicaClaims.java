@@ -62,8 +62,8 @@ final class ReplicaClaims {
       if (position != null) {
         claims.add(Claim.connectedAt(position.neededOffset()));
       } else if (replica.sentOffset() != Long.MAX_VALUE) {
-        // Without an ACK yet, retain from the sent offset. Sending from the backlog does not itself
-        // retain the AOF.
+        // The replica has sent no ACK yet, so retain the AOF from the sent offset. Nothing else
+        // retains the AOF for a replica that is served from the backlog.
         claims.add(Claim.connectedAt(replica.sentOffset()));
       }
     }
@@ -72,8 +72,8 @@ final class ReplicaClaims {
   }
 
   /**
-   * How many more bytes and how much more time a disconnected replica's grace period covers; null
-   * if it has no grace period.
+   * Returns what is left of a disconnected replica's grace period, both in time and in bytes of new
+   * writes. Returns null if the replica has no grace period.
    */
   @Nullable Headroom graceOf(AbsentReplica replica, long end, long nowMillis) {
     SegmentedLog open = log.log();

@@ -89,7 +89,8 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /**
    * Creates a sender for one connection.
    *
-   * @param shownUpTo caps an offset at the limit that may be sent now; called by any thread
+   * @param shownUpTo given an end offset, returns how far this replica may be sent the stream now,
+   *     for example only up to the commit offset. Any thread may call it.
    */
   ReplicaSender(
       Connection connection,
@@ -246,14 +247,15 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Disconnects a stalled replica if neither the backlog nor the AOF still has its next bytes. A
-   * sender blocked on its socket would otherwise notice only when the replica reads again. File
-   * transfers detect this through their {@link Pin}. Executor thread.
+   * Disconnects a stalled replica if its next bytes are gone from both the backlog and the AOF.
+   * Without this check, a sender that waits for a full socket would notice the loss only when the
+   * replica reads again. File transfers need no such check, because their {@link Pin} reports the
+   * loss. Executor thread.
    */
   void failIfOvertaken() {
     SegmentedLog log = feeds.log().log();
     long offset = sentOffset;
-    // Look one block ahead, because the reader keeps its current backlog block alive.
+    // The reader's current backlog block cannot be freed, so check the block after it.
     long needed = offset + feeds.backlog().blockBytes();
     if (fromMemory
         && log != null
@@ -362,7 +364,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   private void handToTransfer(@Nullable BaseFile base, long offset) {
-    // Retain the AOF from this offset until the transfer takes over (law L3).
+    // Pin the AOF now, so that this offset is not deleted before the transfer starts (law L3).
     SegmentedLog open = feeds.log().log();
     Pin pin = base != null ? base.pin() : open == null ? null : open.pinForReader(offset);
     if (open == null || pin == null) {

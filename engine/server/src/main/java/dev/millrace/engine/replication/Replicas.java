@@ -56,7 +56,8 @@ public final class Replicas {
         || absent.forgetMoved(address, askedId, askedOffset)) {
       return;
     }
-    // The replica may have reconnected from a new address before its old connection timed out.
+    // No disconnected replica matches. The replica may have a new address while its old connection
+    // has not timed out yet. Look for that connection and mark it as stale.
     for (Replica former : attached) {
       AbsentReplica position = former.position();
       if (position != null

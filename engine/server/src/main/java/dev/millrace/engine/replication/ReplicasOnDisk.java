@@ -61,7 +61,10 @@ final class ReplicasOnDisk {
     }
   }
 
-  /** Schedules a rewrite of a file that was not read and may be stale. */
+  /**
+   * Schedules a rewrite of the file. Used instead of {@link #read}, so that stale content from an
+   * earlier run does not stay on disk.
+   */
   void replaceUnread() {
     long _ = writer.changed();
   }

@@ -339,13 +339,13 @@ public final class Replication implements Periodic {
     boolean isFirst = !replica.isPositionKnown();
     replica.acknowledged(offset, durableOffset, nowMillis);
     if (replica.state() == Replica.State.SEND_BASE_AND_STREAM) {
-      // An ACK reports applied data, so the replica has loaded the base.
+      // A replica acknowledges only data that it has applied, so it must have loaded the snapshot.
       replica.state(Replica.State.ONLINE);
     }
     if (isFirst) {
       unloadedBases.loaded(replica, offset);
-      // Retain the AOF for this replica at once. Later ACKs can wait for the next tick, because a
-      // late update only retains extra data.
+      // On the first ACK, start retaining the AOF from this replica's offset at once. Later ACKs
+      // only allow more to be deleted, so they can wait for the periodic update.
       claims.update(nowMillis);
     }
     reached(replica, offset);

@@ -101,7 +101,8 @@ public final class ResyncAudit {
     if (entries.size() == KEPT) {
       entries.remove();
     }
-    // Keep the start time nonzero, because 0 marks an entry from before a restart.
+    // Set the lowest bit, so that the start time is never 0. A start time of 0 marks an entry that
+    // was restored after a restart.
     Entry entry = new Entry(nowMillis, decision, nanoClock.getAsLong() | 1, target);
     entries.add(entry);
     return entry;

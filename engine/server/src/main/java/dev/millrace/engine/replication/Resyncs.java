@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
 final class Resyncs {
   private static final Logger LOG = LoggerFactory.getLogger(Resyncs.class);
 
-  /** A PSYNC for the stream from {@code start} on; {@code asked} is a replication ID or "?". */
+  /**
+   * A PSYNC request. {@code asked} is the requested replication ID or "?", and {@code start} is the
+   * first offset that the replica wants.
+   */
   private record Psync(
       Replica replica, Connection connection, String asked, long start, long nowMillis) {
     @Nullable ReplicationId id() {
@@ -125,8 +128,8 @@ final class Resyncs {
     Replica replica = psync.replica();
     ResyncDecision decision =
         decide(psync.connection(), psync.id(), psync.start(), betweenCommands);
-    // In a dual-channel sync, PSYNC names the new snapshot's position, which cannot identify a
-    // returning replica.
+    // A returning replica can be recognized by the position in its PSYNC. That does not work in a
+    // dual-channel sync, where PSYNC gives the position of the new snapshot instead.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
     master.replicas().returns(replica, followed, psync.start(), psync.nowMillis());
     if (decision.outcome() == ResyncDecision.Outcome.FULL) {
@@ -151,8 +154,8 @@ final class Resyncs {
     note(replica, answer.decision(), psync.nowMillis());
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
     if (answer.rest() != null) {
-      // Resume the snapshot over one connection. A second connection would gain nothing, because
-      // the AOF already retains the later writes.
+      // Send the rest of the snapshot over this connection. A second connection would spare the
+      // master from retaining the later writes, but the AOF retains them already.
       fullSync(replica, sender, true, answer.rest());
     } else if (replica.request() == Replica.Request.STREAM_ONLY) {
       streamOnly(replica, sender, psync.nowMillis());
@@ -319,7 +322,7 @@ final class Resyncs {
         new FullSyncs.Waiting() {
           @Override
           public boolean getsNoStream() {
-            // Backup tools use legacy SYNC to fetch the RDB and then disconnect.
+            // Assume that a legacy SYNC comes from a backup tool, which fetches only the RDB.
             return !announced;
           }
 

@@ -47,8 +47,8 @@ public interface Role {
   void startNewHistory();
 
   /**
-   * Makes this replica keep its data if its master restarts empty, so that a Sentinel can fail
-   * over.
+   * Protects this replica's data if its master restarts empty. Instead of syncing the empty
+   * dataset, the replica waits for a Sentinel to fail over.
    *
    * @param sentinel the Sentinel's client; the protection lasts while the Sentinel is connected
    * @param millis how long to wait for the failover

@@ -56,8 +56,8 @@ final class UnloadedBases {
   }
 
   /**
-   * Records that the snapshot at this offset is being sent to the replica. Any earlier snapshot is
-   * no longer retained for that replica.
+   * Retains the snapshot at this offset while it is sent to the replica. If another snapshot was
+   * retained for that replica, it is released.
    */
   void announced(Replica replica, long offset) {
     BasePart held = replica.heldPart();
@@ -75,8 +75,9 @@ final class UnloadedBases {
   }
 
   /**
-   * Ends a replica's grace period. Backup clients are also matched by offset, because they announce
-   * no port and may share a host.
+   * Ends a replica's grace period. A real replica is identified by its address. Backup clients
+   * announce no port, so two on one host have the same address. For them, the snapshot's offset
+   * must match too.
    */
   private void endGrace(Replica replica, long offset) {
     int holder = holder(replica);

@@ -1,9 +1,11 @@
 package dev.millrace.engine.replication;
 
 /**
- * Measures how fast the replication offset or a replica's lag grows. To measure shrinkage, negate
- * the samples. The rate is the higher of the five-second and one-minute averages, so it rises
- * quickly in a burst and ignores a short pause.
+ * Measures how fast a value grows, such as the replication offset or a replica's lag. To measure
+ * how fast a value shrinks, pass in its negative.
+ *
+ * <p>The rate is the higher of two averages: over five seconds and over one minute. It therefore
+ * rises quickly in a burst, and stays up during a short pause.
  *
  * <p>Owned by: executor thread.
  */

@@ -94,7 +94,8 @@ final class StreamParts {
       anyPending = addPlaceholderIfDeleted(entry, pending);
     }
     if (StreamHead.groups(stream) > 0) {
-      // Raise entries-added temporarily, because Redis 8 caps a group's entries-read at that value.
+      // Redis 8 caps a consumer group's entries-read at the stream's entries-added. So set
+      // entries-added to the maximum while the groups are created. writeMetadata() corrects it.
       begin(XSETID, entry).id(top.millis, top.sequence);
       out.word(ENTRIESADDED).number(Long.MAX_VALUE).end();
     }
@@ -117,8 +118,8 @@ final class StreamParts {
       deleted.set(last);
     }
     if (top.compareTo(last) > 0 && StreamHead.length(stream) > 0) {
-      // Reset max-deleted-id first. Deleting a dummy entry raised it, and XSETID refuses a last ID
-      // below it.
+      // Deleting a dummy entry has raised max-deleted-id above the real last ID. XSETID refuses a
+      // last ID below max-deleted-id, so lower max-deleted-id in a separate command first.
       begin(XSETID, entry).id(top.millis, top.sequence).word(MAXDELETEDID).id(0, 1).end();
     }
     begin(XSETID, entry).id(last.millis, last.sequence);
@@ -154,7 +155,10 @@ final class StreamParts {
     out.number(StreamProducers.added(stream)).number(StreamProducers.duplicates(stream)).end();
   }
 
-  /** Advances {@code id} to the smallest pending ID at or above it, across all groups. */
+  /**
+   * Finds the lowest ID, from {@code id} on, that is pending in any consumer group. Stores the
+   * result in {@code id}, or returns false if there is none.
+   */
   private boolean findPending(long stream, StreamId id) {
     long millis = id.millis;
     long sequence = id.sequence;
@@ -188,8 +192,9 @@ final class StreamParts {
   }
 
   /**
-   * Deletes the temporary dummy entries. Those before the first real entry are removed by XTRIM,
-   * because XDEL would raise max-deleted-entry-id.
+   * Deletes the dummy entries that stood in for deleted but still pending entries. Dummies before
+   * the first real entry are removed by XTRIM, which leaves max-deleted-entry-id unchanged. The
+   * others need XDEL, which raises it.
    */
   private void deletePlaceholders(long entry, StreamId first) {
     long stream = StreamType.of(entry);

@@ -59,7 +59,7 @@ public final class Transit implements AutoCloseable {
   public void drop(long entry) {
     database.delete(entry, keyspace.hashOf(entry));
     while (keyspace.lazyFreeSlice(Long.MAX_VALUE)) {
-      // Free it all now; no client waits for this thread.
+      // Free the whole value now. This is not the executor thread, so no client is delayed.
     }
   }
 

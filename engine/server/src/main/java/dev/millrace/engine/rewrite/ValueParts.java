@@ -102,8 +102,8 @@ public final class ValueParts {
   }
 
   private void expire(HashType hashes, long entry, Element field) {
-    // field.address() is valid here, because a hash with expiring fields stores every field as a
-    // string.
+    // Only a field stored as a string has an address. In a hash with expiring fields, every field
+    // is stored that way.
     long at = hashes.expireAt(entry, field.address(), field.length());
     if (at != HashType.NO_EXPIRY) {
       out.word(HPEXPIREAT).bytes(Entry.keyAddress(entry), Entry.keyLength(entry)).number(at);

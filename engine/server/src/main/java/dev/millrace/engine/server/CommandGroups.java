@@ -37,7 +37,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Creates all command groups and wires in their dependencies. */
+/** Creates the handlers of all commands, and gives each the subsystems that it needs. */
 final class CommandGroups {
   private final Subsystems server;
   private final Core core;

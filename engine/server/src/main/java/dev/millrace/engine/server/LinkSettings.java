@@ -36,8 +36,8 @@ final class LinkSettings extends ConfiguredLink {
 
   @Override
   public long retryMillis() {
-    // Reconnect well within consensus-timeout, after which a follower is removed from the in-sync
-    // replicas.
+    // A follower that stays away for consensus-timeout is removed from the in-sync replicas, so
+    // retry several times within that period.
     return isSynchronous() ? config.consensus.timeout.value() / 4 : super.retryMillis();
   }
 

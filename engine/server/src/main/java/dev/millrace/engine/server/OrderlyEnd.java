@@ -21,9 +21,9 @@ public final class OrderlyEnd {
   }
 
   /**
-   * Requests a shutdown, unless one has already completed, and waits for it.
+   * Requests a shutdown and waits for it. Returns at once if a shutdown has already completed.
    *
-   * @param server must call {@link #reached} where a standalone process would exit
+   * @param server a server that was set up to call {@link #reached} instead of exiting the process
    * @return false if the save failed and the server keeps running
    */
   public boolean prepare(Server server) throws InterruptedException {

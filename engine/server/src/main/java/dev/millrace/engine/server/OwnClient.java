@@ -55,8 +55,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
     List<byte[]> command = new ArrayList<>(List.of(DEL));
     command.addAll(keys);
     SlotCheck slots = dataset.dispatching.serving().slots();
-    // Label the DEL as part of a migration only if the slot is migrating. Otherwise MIGRATE really
-    // removes the keys from the cluster.
+    // If the slot is migrating, the keys only move to another shard, so label the DEL as part of a
+    // migration. Otherwise MIGRATE takes the keys out of the cluster, which is an ordinary DEL.
     if (slots != null && slots.isMigrating(slotOf(keys.getFirst()))) {
       removeMigrated(command);
     } else {
@@ -135,8 +135,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   public byte[] answer(List<byte[]> command) {
     ReplyWriter reply = dataset.asking.reply();
     reply.protocol(3);
-    // Save the current command's state: this method can be called while that command is loading a
-    // dataset.
+    // Another command may be in progress, because this method can be called while a command is
+    // loading a dataset. Save that command's state, and restore it below.
     Call.Moment amidst = dataset.call.current() == null ? null : dataset.call.moment();
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(commands, command.toArray(byte[][]::new));

@@ -150,8 +150,8 @@ final class Rounds {
     slices.add(housekeeping.unlessStopped(expiry));
     slices.add(limits.keyEviction());
     slices.add(now -> keyspace.rehashSlice(SLICE_NANOS / 2));
-    // Pause lazy freeing while the snapshot's queue is long. Freeing a flushed database adds its
-    // unsaved keys to that queue.
+    // Pause lazy freeing while many entries are queued for the snapshot thread. Freeing a flushed
+    // database would queue even more: all its keys that the snapshot has not saved yet.
     Snapshots snapshots = server.storage().snapshots();
     slices.add(now -> !snapshots.isCrowded() && keyspace.lazyFreeSlice(SLICE_NANOS));
     slices.add(housekeeping.unlessStopped(defrag));

@@ -86,7 +86,7 @@ public final class Server {
     ServerStatistics statistics = new ServerStatistics(subsystems, lifecycle, supervision);
     new CommandGroups(subsystems).declare(statistics, lifecycle, rounds.debugActions());
 
-    // Touch the disk only now, so that a configuration error leaves it unchanged.
+    // Open the data directory only now, so that a configuration error above changes no file.
     Storage storage = subsystems.storage();
     Startup startup = Startup.find(core.environment(), config, storage.directories());
     storage.store().resume(startup.history(), startup.offset());
@@ -108,8 +108,8 @@ public final class Server {
     loading =
         startup.resume(
             core, storage, subsystems.following(), pausedExpiry, executor::serveBetweenKeys);
-    // Restore replica positions before the journal starts, because it deletes old segments even
-    // during loading.
+    // Restore the replicas' positions before the journal thread starts. That thread deletes old
+    // segments even during loading, so it must already know which ones the replicas need.
     subsystems.master().remember(startup.resyncs());
     plugins.recovered();
     subsystems.watchDirectives();

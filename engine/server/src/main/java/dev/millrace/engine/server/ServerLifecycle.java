@@ -146,9 +146,12 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * Advances the shutdown during a slow script that cannot be killed, because it has written or is
-   * inside a transaction. Exiting is safe, because none of the script's writes are in the AOF yet.
-   * A snapshot must wait for the script, or it would contain partial writes.
+   * Advances the shutdown while a slow script is running. The script cannot be killed, because it
+   * has written data or is inside a transaction.
+   *
+   * <p>The server can safely exit, because none of the script's writes are in the AOF yet. But if
+   * the shutdown needs a snapshot, it waits for the script to end. The snapshot would otherwise
+   * contain only some of the script's writes.
    */
   void duringScript() {
     advance();
@@ -163,7 +166,8 @@ final class ServerLifecycle implements Lifecycle {
   private void advance() {
     switch (progress.stage()) {
       case AWAITS_REPLICAS -> {
-        // Report progress to the FORCE watchdog, because waiting for replicas has its own timeout.
+        // Count this wait as progress, so that the watchdog of SHUTDOWN FORCE does not halt the
+        // server. The wait has its own timeout.
         progress.step();
         if (wanted.now() || replicas.haveAllCaughtUp() || remainingMillis() == 0) {
           replicas.tell();
@@ -237,8 +241,9 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * Whether Redis would load the RDB file and ignore the AOF under this configuration. If so,
-   * switching back to Redis would load that file, however old it is.
+   * Whether Redis, given this configuration, would load the RDB file and ignore the AOF. If so, the
+   * shutdown must update the RDB file. Otherwise an operator who switches back to Redis would get
+   * stale data.
    */
   private boolean redisWouldLoadRdb() {
     return !config.persistence.appendonly.isNamed()
@@ -251,7 +256,7 @@ final class ServerLifecycle implements Lifecycle {
       return;
     }
     if (result == SnapshotOutcome.Result.ABORTED) {
-      // Retry the save. The usual cause of an abort is a full sync that replaces the dataset.
+      // The save was cancelled, usually because a full sync replaced the dataset. Try again.
       progress.enter(Stage.AWAITS_SAVE);
     } else if (result == SnapshotOutcome.Result.DONE) {
       exit();
@@ -283,7 +288,8 @@ final class ServerLifecycle implements Lifecycle {
           Exit.failed("The AOF had failed before the shutdown: acknowledged writes may be lost");
       case UNWRITTEN_END ->
           Exit.failed("The end of the AOF could not be written or fsynced: its writes may be lost");
-      // Only a forced shutdown skips waiting for the base snapshot that follows a promotion.
+      // The AOF still lacks the base snapshot that a promotion requires. Report that only with
+      // FORCE, because any other shutdown waits for the snapshot.
       case NO_BASE_OF_PROMOTION ->
           wanted.force()
               ? Exit.failed(

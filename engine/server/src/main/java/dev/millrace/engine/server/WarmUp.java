@@ -25,9 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warms up the JIT compiler for the request path before real clients arrive. The warm-up runs while
- * a large dataset loads, or else once on a replica. Its requests go to a temporary, empty server in
- * this process, which shares no state with the real server (decision 0056).
+ * Warms up the JIT compiler for the request path before real clients arrive. If the dataset takes
+ * long to load, the warm-up runs during the load. Otherwise it runs once when the server is a
+ * replica, to prepare for a promotion.
+ *
+ * <p>The warm-up sends its requests to a temporary, empty server in this process. That server
+ * shares no state with the real one (decision 0056).
  *
  * <p>Threads: runs on its own thread; any other thread may call the methods.
  */
@@ -47,8 +50,9 @@ final class WarmUp {
   private static final Duration SETTLING = Duration.ofSeconds(10);
 
   /**
-   * The length of a short first run on a throwaway server. The JIT compiler thus sees the shutdown
-   * path early; otherwise the main run's shutdown would deoptimize the compiled code.
+   * The warm-up uses two temporary servers in turn, and the first one gets only this many rounds of
+   * requests. Its purpose is to show the JIT compiler the shutdown path early. Otherwise, stopping
+   * the second server would take new branches and deoptimize the code just compiled.
    */
   private static final int FIRST_SERVERS_ROUNDS = 200;
 
@@ -141,8 +145,8 @@ final class WarmUp {
     if (Descriptors.spare() < SPARE_DESCRIPTORS_MIN) {
       throw new IOException("too few file descriptors are left");
     }
-    // The private directory keeps other OS users from the socket. Directory and socket are deleted
-    // once the clients have connected.
+    // Put the socket in a private directory, so that other OS users cannot connect. The socket and
+    // the directory are deleted once the warm-up clients have connected.
     Path directory = Files.createTempDirectory("millrace-warm-up-");
     Path socket = directory.resolve("socket");
     directory.toFile().deleteOnExit();

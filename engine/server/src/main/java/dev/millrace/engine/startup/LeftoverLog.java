@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects an AOF that is older than the RDB file. This happens when redis-server runs without
- * {@code appendonly}: it saves to the RDB file and leaves an old AOF untouched. So if {@code
- * appendonly} is not configured, the newer of the two is loaded. With an explicit {@code appendonly
+ * Keeps startup from loading a stale AOF. A redis-server that runs without {@code appendonly} saves
+ * to the RDB file, and leaves any old AOF untouched. So if {@code appendonly} is not configured,
+ * Millrace loads whichever is newer, the AOF or the RDB file. With an explicit {@code appendonly
  * yes} the AOF is always loaded, as in Redis.
  *
  * <p>Owned by: the thread that starts the server.
@@ -37,9 +37,9 @@ final class LeftoverLog {
   private LeftoverLog() {}
 
   /**
-   * Renames the AOF so that the RDB file is loaded instead. Does so only if the RDB file is newer
-   * and the AOF does not already cover its state. If the server crashes before a new AOF exists,
-   * the restart loads the RDB file again.
+   * Renames a stale AOF, so that the RDB file is loaded instead. The AOF is stale if the RDB file
+   * is newer, unless that file is just a snapshot of data that the AOF also has. If the server
+   * crashes before a new AOF exists, the restart loads the RDB file again.
    */
   static void putAside(Environment environment, Config config) throws IOException {
     Path rdb = config.persistence.rdbFile();

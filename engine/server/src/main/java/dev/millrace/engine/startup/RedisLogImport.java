@@ -25,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Converts a redis-server AOF into a Millrace AOF that starts with a base snapshot. The original is
- * renamed, to ‹aside› below, but not modified. Writes are not served until the import is complete.
+ * Converts a redis-server AOF into a Millrace AOF that starts with a base snapshot. Writes are not
+ * served until the import is complete. The original AOF is renamed but not modified. In the steps
+ * below, ‹aside› stands for its new name.
  *
  * <pre>
  * 1. load the dataset from the redis-server AOF
@@ -38,7 +39,8 @@ import org.slf4j.LoggerFactory;
  *    directory
  * </pre>
  *
- * <p>After a crash, the existence of ‹aside› therefore determines which of the two AOFs to use.
+ * <p>After a crash, startup checks whether ‹aside› exists. If so, the converted AOF is complete and
+ * is used. If not, the original is imported again.
  *
  * <p>Owned by: executor thread, before its main loop starts.
  */
@@ -78,7 +80,8 @@ final class RedisLogImport {
     write(made, between);
     Path directory = config.persistence.logDirectory();
     if (!found.place().equals(directory) && !RedisLog.isEmpty(directory)) {
-      // Move aside what redis-server left when its upgrade of the single-file AOF was interrupted.
+      // The imported AOF is a single file, yet the AOF directory is not empty. redis-server was
+      // interrupted while upgrading to the multi-part format, so rename the directory it left.
       OldLogs.putAside(environment, directory, config.persistence.appendfilename.value());
     }
     Files.move(found.place(), aside, StandardCopyOption.ATOMIC_MOVE);
@@ -102,7 +105,7 @@ final class RedisLogImport {
       }
       between.run();
     }
-    // A cancelled base does not count as failed, so also check that the file exists.
+    // Also check that the snapshot file exists, because lastFailed() misses a cancelled snapshot.
     if (bases.lastFailed() || !Files.exists(made.resolve(new BaseName(0).fileName()))) {
       throw new IOException(
           "cannot convert the redis-server AOF to a Millrace AOF, see the preceding"
@@ -111,7 +114,7 @@ final class RedisLogImport {
   }
 
   private static void moveIntoPlace(Path made, Path directory) throws IOException {
-    // The directory may exist, but is empty.
+    // If the target directory exists, it is empty. Delete it to make way for the rename.
     Files.deleteIfExists(directory);
     Files.move(made, directory, StandardCopyOption.ATOMIC_MOVE);
     fsyncParent(directory);

@@ -20,7 +20,7 @@ final class RoleAtStart {
     this.following = following;
   }
 
-  /** Called when there is a recovered AOF to continue. */
+  /** Called if startup has recovered an existing AOF, to which the server will keep appending. */
   void recovered() {
     following.recovered();
   }
@@ -43,8 +43,8 @@ final class RoleAtStart {
   void take(@Nullable SegmentedLog log, long offset, int database)
       throws IOException, InterruptedException {
     if (following.role().master().isSet()) {
-      // Become a replica before the executor loop starts. Acting as a master even briefly would
-      // expire keys locally and make the stream diverge from the master's.
+      // Wait here, so that the server is a replica before the executor loop starts. If it ran as a
+      // master even briefly, it would expire keys, and its stream would diverge from its master's.
       listening.await();
     }
     following.start(log, offset, database);

@@ -167,15 +167,16 @@ public record Startup(
     }
     DatasetLoader loader = new DatasetLoader(config, dataset, commands, progress);
     if (from == null) {
-      // Keep expired keys, so that a replica resuming from here receives their DELs.
+      // Load expired keys too. A replica that resumes from the file's offset still has those keys,
+      // and deletes them only when this server expires them and sends the DELs.
       loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary);
       return database;
     }
     if (!holdsNothing(from)) {
       return loader.rebuild(from, to);
     }
-    // Keep expired keys. The RDB file becomes the AOF's base snapshot, so each such key needs a DEL
-    // in the stream.
+    // Load expired keys too. The RDB file becomes the AOF's base snapshot, which thus contains
+    // those keys. They must expire normally, so that the AOF gets a DEL for each.
     if (loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary)) {
       keepAsBase(from, config.persistence.rdbFile(), progress);
     }
@@ -218,9 +219,9 @@ public record Startup(
   }
 
   /**
-   * Takes the replication ID and offset from the RDB file. They allow a partial resync from this
-   * server's master, or for a replica at exactly that offset. Any writes after the save were lost,
-   * so the stream continues under a new ID (law L5).
+   * Takes the replication ID and offset from the RDB file. As a replica, this server can then ask
+   * its master for a partial resync. As a master, it can grant one to a replica at exactly that
+   * offset. Any writes after the save were lost, so the stream continues under a new ID (law L5).
    */
   private static Startup ofRdb(Environment environment, Config config) throws IOException {
     ReplicationId fresh = ReplicationId.random(environment.newRandom());

@@ -10,8 +10,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rewrites a whole state file and tracks which changes are on disk. Callers send a vote or an epoch
- * only once it is saved, so that it cannot be issued twice after a crash.
+ * Rewrites a whole state file, and tracks which changes are on disk. Cluster and Sentinel use this
+ * to hold back a vote or a new epoch until it is saved. Otherwise a node could forget it in a crash
+ * and issue it again.
  *
  * <p>Changes are numbered from 1. At most one write is in progress, and it covers all changes made
  * before it began. Later changes share the next write.
@@ -76,7 +77,7 @@ public final class StateFileWriter {
     return retry.wasStarted();
   }
 
-  /** Whether a change is on disk. */
+  /** Whether the change with this number, as returned by {@link #changed}, is on disk. */
   public boolean isSaved(long change) {
     return change <= saved;
   }
@@ -121,7 +122,8 @@ public final class StateFileWriter {
     } else {
       retry.start(clockMillis.getAsLong());
     }
-    // Dequeue first, because a callback may start the next write.
+    // Take the finished waiters off the queue before running any callback, because a callback may
+    // start the next write.
     List<Waiter> served = new ArrayList<>();
     while (!waiters.isEmpty() && waiters.element().change() <= upTo) {
       served.add(waiters.remove());

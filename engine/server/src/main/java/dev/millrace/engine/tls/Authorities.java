@@ -95,8 +95,8 @@ final class Authorities {
   /** Verifies a peer's chain. */
   void verify(X509Certificate[] chain, Check check) throws CertificateException {
     Instant now = clock.instant();
-    // Check the peer's dates here. Java skips that check if the peer has the name and key of a
-    // trusted certificate.
+    // Check the validity dates of the peer's certificate here. Java skips that check if the
+    // certificate has the same name and key as a trusted one.
     Optional<String> ownFault = Validity.fault(chain[0], now);
     if (ownFault.isPresent()) {
       throw new CertificateException(ownFault.get());

@@ -91,8 +91,9 @@ final class BoringSsl implements AutoCloseable {
   }
 
   /**
-   * Returns the ciphers to enable. If TLS 1.2 is off, returns null for Netty's defaults, because
-   * Netty needs TLS 1.2 ciphers to derive the key types.
+   * Returns the ciphers to enable. If TLS 1.2 is off, returns null, which selects Netty's default
+   * list. A list of only TLS 1.3 suites would not work, because Netty derives the key types from
+   * the TLS 1.2 ciphers.
    */
   private static @Nullable List<String> ciphers(ServerTerms terms) {
     if (!terms.allows("TLSv1.2")) {
@@ -118,7 +119,8 @@ final class BoringSsl implements AutoCloseable {
   }
 
   /**
-   * Runs a trial handshake, because BoringSSL would otherwise reject a bad key only at first use.
+   * Starts a handshake with an in-memory client, to detect a bad key now. BoringSSL would otherwise
+   * reject the key only when the first real client connects.
    */
   private void answerOneHello(ServerTerms terms) throws SSLException {
     SslContext clients =
@@ -162,7 +164,8 @@ final class BoringSsl implements AutoCloseable {
         (ReferenceCountedOpenSslEngine) context.newEngine(ByteBufAllocator.DEFAULT);
     engine.setSSLParameters(perEngine);
     if (ticketKeys == null) {
-      // Netty enables TLS 1.3 tickets on every engine, whatever its context says.
+      // Session resumption is off, so disable tickets on each engine. Netty enables TLS 1.3 tickets
+      // on every new engine, regardless of the context's settings.
       SSL.setOptions(engine.sslPointer(), SSL.SSL_OP_NO_TICKET);
     }
     return engine;

@@ -49,8 +49,9 @@ final class BoringSslLimits {
   }
 
   /**
-   * Reports a certificate key type that BoringSSL does not support. Clients' key types are not
-   * known yet, so they are inferred from the CAs and from this server's own client certificate.
+   * Returns a message if a certificate has a key type that BoringSSL does not support. The clients'
+   * certificates are not known yet. They are assumed to use the same key types as the CAs and this
+   * server's own client certificate.
    */
   private static Optional<String> keyType(ServerTerms terms) {
     List<X509Certificate> certificates = new ArrayList<>();

@@ -44,7 +44,10 @@ public record CertificateDates(
     return all().flatMap(certificate -> Validity.fault(certificate, now).stream()).toList();
   }
 
-  /** Returns an error if an invalid certificate would replace a valid one that is in use. */
+  /**
+   * Checks whether these newly read certificates may replace the ones in use. Returns an error if
+   * the new certificate is expired or not yet valid, while the old one is valid.
+   */
   public Optional<String> objectionToReplacing(CertificateDates inUse, Instant now) {
     return objection(server, inUse.server, now).or(() -> objection(client, inUse.client, now));
   }

@@ -63,8 +63,9 @@ record Cipher(String name, int bits, Set<String> words) {
   }
 
   /**
-   * Describes an AES-GCM cipher. Keywords such as SHA256 do not select it, because the hash in an
-   * AEAD cipher's name is not a MAC.
+   * Describes an AES-GCM cipher. Its name ends in a hash such as SHA256, but that hash is not one
+   * of its keywords. In OpenSSL such a keyword selects ciphers by their MAC, and GCM uses no
+   * separate MAC.
    */
   private static Cipher gcm(KeyExchange exchange, int bits, String hash) {
     String aes = "AES" + bits;

@@ -31,8 +31,9 @@ final class CipherList {
           """);
 
   /**
-   * Name components that occur only in unsupported ciphers. A name with one of these is accepted if
-   * its other components are in {@link #COMMON_PARTS}.
+   * Words that occur only in the names of unsupported ciphers. They help to tell such a name, like
+   * {@code RC4-SHA}, from a typo. A name is accepted if it has at least one of these words, and all
+   * its other words are in {@link #COMMON_PARTS}.
    */
   private static final Set<String> FOREIGN_PARTS =
       words(

@@ -61,9 +61,9 @@ public final class ClientTls {
   }
 
   /**
-   * Performs the TLS handshake. The host name is verified only when the system's public CAs are
-   * used, because they sign for anyone. With a private CA, any certificate from that CA is
-   * accepted, as in replication.
+   * Performs the TLS handshake. If the system's public CAs are trusted, the host name is verified
+   * too, because anyone can get a certificate from a public CA. With a private CA, any certificate
+   * from that CA is accepted, as on a replication link.
    */
   public Socket over(Socket connected, String host) throws IOException {
     SSLSocket socket =

@@ -52,7 +52,8 @@ public record FileVersions(Map<Path, Map<String, Object>> attributes) {
       // Include ctime, because overwriting a file with `cp -p` can leave its mtime unchanged.
       attributes.put(file, Files.readAttributes(file, "unix:fileKey,ctime,lastModifiedTime,size"));
     } catch (IOException missing) {
-      // Omit the missing file. That counts as a change, and the reload then reports the error.
+      // Leave a missing file out of the map. The map then differs from the previous one, which
+      // triggers a reload, and the reload reports the error.
     }
   }
 }

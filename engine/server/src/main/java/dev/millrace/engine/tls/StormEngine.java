@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches to BoringSSL during a reconnect storm, because BoringSSL's handshakes need less than
- * half the CPU time.
+ * Switches to BoringSSL during a reconnect storm, because its handshakes need less than half the
+ * CPU time of Java's.
  *
- * <p>By default, a port that asks for client certificates uses Java's engine, since BoringSSL
- * rejects some key types. The switch is therefore made only after several clients were verified,
- * all with key types that BoringSSL supports.
+ * <p>By default, a port that asks for client certificates uses Java's engine, because BoringSSL
+ * rejects some key types. Switching could thus lock clients out. So the switch is allowed only
+ * after several clients have been verified, and only if BoringSSL supports all their key types.
  *
  * <p>Threads: any.
  */
@@ -38,7 +38,10 @@ final class StormEngine implements AutoCloseable {
     this.opener = opener;
   }
 
-  /** Records a verified client certificate. An unsupported key type rules out BoringSSL. */
+  /**
+   * Records a verified client certificate. If BoringSSL does not support its key type, all later
+   * handshakes use Java's engine.
+   */
   synchronized void verified(X509Certificate client) {
     clients = Math.min(clients + 1, CLIENTS_MIN);
     if (!BoringSslLimits.accepts(client.getPublicKey())) {

@@ -329,8 +329,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   private SSLSocket over(Socket plain, SSLContext side) throws IOException {
-    // Use the configured host name. Java looks up resumable sessions by this name, and reuses the
-    // session's SNI.
+    // Identify the peer by its configured host name. Java caches TLS sessions under this name, and
+    // a resumed session sends the same server name (SNI) as the original one.
     String peer = hostOf(plain);
     SSLSocket socket =
         (SSLSocket) side.getSocketFactory().createSocket(plain, peer, plain.getPort(), false);

@@ -53,7 +53,10 @@ public final class Copies implements AutoCloseable {
     return (BitSet) slots.clone();
   }
 
-  /** Marks the current and future keys of these slots as copies of another master's keys. */
+  /**
+   * Records that another master owns these slots, by writing one marker key per slot range. All
+   * local keys in the slots then count as copies, including keys that arrive later.
+   */
   public void keep(BitSet copied) {
     List<byte[]> command = new ArrayList<>(List.of(MSET));
     for (SlotRange range : SlotRange.of(copied)) {
@@ -64,7 +67,10 @@ public final class Copies implements AutoCloseable {
     slots.or(copied);
   }
 
-  /** Deletes the marker keys of these slots, because this node now owns the slots. */
+  /**
+   * Called when this node has become the owner of these slots. Deletes their marker keys, so that
+   * their data no longer counts as a copy.
+   */
   void end(BitSet whole) {
     List<byte[]> command = new ArrayList<>(List.of(DEL));
     SlotRange.of(whole).forEach(range -> command.add(CopyMarks.name(range.first())));
@@ -92,7 +98,10 @@ public final class Copies implements AutoCloseable {
     return SlotRange.of(copied).stream().allMatch(range -> marking(range.first()) != 0);
   }
 
-  /** Returns the entry of a slot's marker key, or 0. */
+  /**
+   * Looks up the {@link CopyMarks} key of the range that starts at this slot. Returns its entry, or
+   * 0.
+   */
   private long marking(int slot) {
     byte[] mark = CopyMarks.name(slot);
     Memory.put(name.address(), mark, 0, mark.length);
@@ -116,8 +125,9 @@ public final class Copies implements AutoCloseable {
   }
 
   /**
-   * Deletes a batch of a slot's keys, leaving the marker key for last. Callers must go from the
-   * highest slot down, because a range's marker key is in its lowest slot and must be deleted last.
+   * Deletes a batch of a slot's keys. Each slot range has one marker key, which identifies its keys
+   * as copies and must therefore be deleted last. The marker key is in the range's lowest slot, so
+   * callers must work from the highest slot down.
    *
    * @return whether to call again
    */

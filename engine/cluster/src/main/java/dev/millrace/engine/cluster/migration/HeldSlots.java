@@ -29,8 +29,8 @@ public final class HeldSlots implements HeldWrites {
   }
 
   /**
-   * Whether this write must wait. Scripts and keyless writes always wait, because they may touch
-   * any slot.
+   * Whether this write must wait for a slot handoff to end. Scripts and writes without keys wait
+   * for every handoff, because they may touch any slot.
    */
   @Override
   public boolean has(Client client, Request request, Command command) {

@@ -7,10 +7,12 @@ import java.util.concurrent.Executor;
 
 /**
  * Deletes this node's leftover keys in slots that another master owns. Such keys remain after a
- * slot moves away, or after an import is cancelled or interrupted by a restart or failover.
+ * slot moves away. They also remain if an import is cancelled, or is interrupted by a restart or
+ * failover.
  *
- * <p>The leftover keys may be the only copy, so they are kept until the owning shard is certain to
- * keep the slot. Clients cannot see them meanwhile.
+ * <p>If the other shard loses the slot again, the leftover keys may be the only copy of the data.
+ * So they are deleted only once that shard is certain to keep the slot. Clients cannot see them
+ * meanwhile.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,8 +22,8 @@ final class Leftovers {
   private final Executor executor;
 
   /**
-   * The slots whose owner is being confirmed. Once confirmed, a slot is also added to {@code
-   * certain}.
+   * The slots for which this node has requested confirmation that the owner will keep them. A
+   * confirmed slot is also added to {@link #certain}, and its leftover keys may then be deleted.
    */
   private final BitSet asked = new BitSet();
 
@@ -60,8 +62,8 @@ final class Leftovers {
   }
 
   /**
-   * Deletes the marker keys of slots that this node now owns, so that their data is not treated as
-   * leftover.
+   * Exempts the slots that this node now owns from the cleanup, by deleting the keys that mark them
+   * as {@link Copies}.
    */
   private void unmarkOwnedSlots(BitSet left) {
     BitSet ours = cluster.slots().of(cluster.nodes().self());
@@ -91,7 +93,8 @@ final class Leftovers {
     about.stream()
         .filter(slot -> cluster.slots().owner(slot) == owner && asked.get(slot))
         .forEach(certain::set);
-    // The unconfirmed slots have changed owner meanwhile, so check them again.
+    // Any slot that is still unconfirmed has changed owner since the request. Forget that request,
+    // so that a later tick asks about the new owner.
     about.andNot(certain);
     asked.andNot(about);
   }

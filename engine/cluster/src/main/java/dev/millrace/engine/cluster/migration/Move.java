@@ -28,15 +28,21 @@ final class Move implements Runnable {
   private static final long PAUSE_MILLIS = Handoffs.PAUSE_MILLIS_MAX;
 
   /**
-   * The deadline for taking over the slots: half of the write pause. The other half lets the
-   * ownership change propagate.
+   * Once the source has paused writes, this node must take over the slots within this time. That
+   * leaves half of the pause for news of the takeover to spread.
    */
   private static final long CLAIM_MILLIS = PAUSE_MILLIS / 2;
 
-  /** The source's writes are paused only once this node can catch up within this time. */
+  /**
+   * Before it asks the source to pause writes, this node must reach the source's current offset
+   * within this time. The test ensures that the pause will be short.
+   */
   private static final long CLOSE_MILLIS = 20;
 
-  /** The source's writes are paused only once this node's replicas acknowledge within this time. */
+  /**
+   * Before this node asks the source to pause writes, its own replicas must acknowledge the
+   * imported data within this time.
+   */
   private static final long REPLICAS_MILLIS = PAUSE_MILLIS / 4;
 
   private static final long QUORUM_MILLIS = 2_000;
@@ -177,8 +183,8 @@ final class Move implements Runnable {
       Thread.sleep(POLL_MILLIS);
       return;
     }
-    // Wait for the link and the initial copy. Before that, the applied offset may refer to a
-    // previous master's stream.
+    // Wait until the link is up and the source's snapshot is copied. Offsets cannot be compared
+    // before that, because the applied offset may still belong to a previous source master.
     if (!open.isConnected() || !feed.hasBase()) {
       if (open.state() == MasterLink.State.SYNC) {
         retries.progressed(nowMillis());
@@ -294,8 +300,8 @@ final class Move implements Runnable {
     long pausedUntil = keepPaused(decided, asked, startMillis + PAUSE_MILLIS);
     long decidedMillis = nowMillis();
     if (decided.join() == Outcome.LOST) {
-      // Copy everything again, because this node stopped applying the source's writes when it tried
-      // to take over.
+      // The takeover failed. This node stopped applying the source's writes when the takeover
+      // began, so it may have missed some and must copy the slots again.
       throw copyAgain("the source kept the slots under a greater epoch");
     }
     task.writesHeld(decidedMillis - startMillis);
@@ -314,8 +320,9 @@ final class Move implements Runnable {
   }
 
   /**
-   * Keeps extending the source's write pause until the slots' owner is decided. Returns the time up
-   * to which writes are known to be paused without a gap.
+   * Keeps extending the write pause on the source, until it is decided which node owns the slots.
+   * Returns the time until which the source certainly accepts no writes. A late extension does not
+   * advance that time, because the pause may have expired in between.
    */
   private long keepPaused(CompletableFuture<Outcome> decided, SourceQuestions asked, long until)
       throws InterruptedException {

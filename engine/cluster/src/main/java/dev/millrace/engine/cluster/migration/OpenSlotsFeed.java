@@ -113,7 +113,8 @@ public final class OpenSlotsFeed {
 
   /**
    * Handles a PING that carries a slot state ({@link #MESSAGES}). A replica applies the state. A
-   * master propagates the PING like a write, which keeps it in order within a transaction.
+   * master runs such a PING itself in order to send a state, and propagates it like a write. Inside
+   * a transaction, the state thus keeps its place among the other writes.
    */
   public void ping(Call call) {
     if (sending) {
@@ -142,8 +143,8 @@ public final class OpenSlotsFeed {
         IntStream.range(2, call.argc()).mapToObj(call::text).collect(Collectors.joining(" "));
     LinkStatus link = server.role().link();
     if (link == null) {
-      // During AOF replay, only remove finished imports, because the AOF may describe an earlier
-      // master's imports.
+      // The command is being replayed from the AOF, so it may come from an earlier master. Use it
+      // to remove an import that has ended, but never to add one.
       cluster.masterImports().removeIfEnded(arguments);
     } else {
       noteFullSync(link);

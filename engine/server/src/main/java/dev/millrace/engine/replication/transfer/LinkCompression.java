@@ -6,7 +6,10 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class LinkCompression {
   /** How the RDB of a full sync is encoded on a compressed link. */
   public enum BaseFormat {
-    /** Uncompressed, because the replica needs the length in advance. */
+    /**
+     * Uncompressed. Used if the replica must be told the length first, because the compressed
+     * length is not known in advance.
+     */
     PLAIN,
     /** A single zstd frame, because Valkey reads only one. */
     ONE_FRAME,

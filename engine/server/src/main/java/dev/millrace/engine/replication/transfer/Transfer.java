@@ -30,8 +30,8 @@ public final class Transfer implements Runnable {
   private static final int VERIFYING_IS_CHEAPER = 4;
 
   /**
-   * Caps how much the rate limit may slow segment verification: 64 MB take at most 2 s. The cap is
-   * needed because the replica receives nothing during verification.
+   * A segment is verified before it is sent, and the rate limit also slows that verification. The
+   * replica receives nothing meanwhile, so this constant caps the delay: at most 2 s for 64 MB.
    */
   private static final long VERIFYING_NANOS_PER_BYTE_MAX = 30;
 
@@ -139,8 +139,9 @@ public final class Transfer implements Runnable {
   }
 
   private void beginStream(TransferSocket out) throws IOException {
-    // Send nothing after the RDB until the first ACK, because a replica detects the EOF marker only
-    // at the end of a read.
+    // A compressed RDB ends with an EOF marker. The replica looks for the marker only in the last
+    // bytes that it has read, so any data after it would hide it. Wait for the first ACK before
+    // sending more.
     while (sender.compressesBase() && !sender.hasAcknowledged()) {
       out.requireOpen();
       environment.parkNanos(ACK_WAIT_NANOS);
@@ -177,7 +178,8 @@ public final class Transfer implements Runnable {
         sender.progressed(source.offset());
         continue;
       }
-      // The AOF is exhausted, so hand over to the backlog regardless of the remaining lag.
+      // Everything in the AOF has been sent. Continue from the backlog, however far the replica
+      // lags.
       reader = source.handOver(backlog, Long.MAX_VALUE);
       if (reader != null) {
         return reader;
@@ -213,8 +215,8 @@ public final class Transfer implements Runnable {
   }
 
   /**
-   * Charges segment verification to the rate limit, at a discount because verifying is cheaper than
-   * sending.
+   * Throttles the verification of a segment by the transfer rate limit. Only a fraction of the
+   * verified bytes counts toward the limit, because verifying is cheaper than sending.
    */
   private void keepPaceWhileVerifying(long bytes) {
     long costMax = terms.pace().bytesIn(bytes * VERIFYING_NANOS_PER_BYTE_MAX);

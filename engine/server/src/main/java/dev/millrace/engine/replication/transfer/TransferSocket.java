@@ -68,7 +68,10 @@ final class TransferSocket implements Wire {
     }
   }
 
-  /** Sends at least one byte of a segment, uncompressed. Returns the number of bytes sent. */
+  /**
+   * Sends part or all of a piece of a segment, uncompressed. Returns the number of bytes sent,
+   * which is at least 1.
+   */
   long sendSome(SegmentPiece piece) throws IOException {
     if (!piece.isDecoded()) {
       return sendSome(piece.file(), piece.filePosition(), piece.bytes());
