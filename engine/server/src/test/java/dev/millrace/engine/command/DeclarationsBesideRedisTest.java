@@ -64,7 +64,8 @@ class DeclarationsBesideRedisTest {
       }
     });
     expected.addAll(List.of("dbsize", "flushdb", "flushall", "restore-asking"));
-    // These generic commands are declared by other subsystems.
+    // Do not expect WAIT and MIGRATE. Redis lists them in its "generic" group, but Millrace
+    // declares them in subsystems that this test does not load.
     expected.removeAll(List.of("wait", "migrate"));
     assertThat(declared().stream().map(Command::name))
         .containsExactlyInAnyOrderElementsOf(expected);
@@ -116,7 +117,7 @@ class DeclarationsBesideRedisTest {
         new TreeSet<>(
             command.flags().stream()
                 .filter(
-                    flag -> flag != CommandFlag.MAY_REPLICATE) // COMMAND does not report this flag
+                    flag -> flag != CommandFlag.MAY_REPLICATE) // COMMAND INFO omits this flag
                 .map(CommandFlag::word)
                 .toList()));
     out.put("categories", new TreeSet<>(command.categories().stream().map(c -> "@" + c).toList()));

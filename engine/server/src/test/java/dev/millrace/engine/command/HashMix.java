@@ -138,12 +138,14 @@ final class HashMix {
       options.add(List.of(make.anyOf("TYPE"), "hash"));
     }
     String count = make.chance(4) ? make.integer() : "100000";
-    // With a small COUNT the servers stop at different fields, so use only large or invalid counts.
+    // Replace a small COUNT with a large one. With a small COUNT, HSCAN may return only part of the
+    // hash, and that part would differ between the two servers.
     count = count.matches("[1-9]\\d{0,3}") ? "20000" : count;
     options.add(List.of(make.anyOf("COUNT"), count));
     Object cursor = make.chance(10) ? make.anyOf("abc", "-0", "", "1.5", "+0") : "0";
     Object[] command = make.command(List.of("HSCAN", key, cursor), options);
-    // Skip the comparison if the command generator randomly dropped the COUNT value.
+    // make.command() sometimes drops the last argument. If it dropped the COUNT value, run the
+    // command only if the key holds a string.
     if (List.of(command).contains(count)
         || both.ourReply(client, "TYPE", key).equals("+string\r\n")) {
       whole(client, command);
@@ -195,7 +197,8 @@ final class HashMix {
         new Object[] {"RESTORE", target, "0", CommandMix.payload(their), "REPLACE"},
         new Object[] {"RESTORE", target, "0", CommandMix.payload(our), "REPLACE"});
     both.same(client, "OBJECT", "ENCODING", target);
-    // Ignore the field order, because each server took it from the other server's payload.
+    // Ignore the field order. The two servers restored different payloads, which may list the
+    // fields in different orders.
     both.sameInAnyOrder(client, "HGETALL", target);
     both.same(client, "DEL", target);
   }

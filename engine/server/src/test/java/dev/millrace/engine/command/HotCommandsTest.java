@@ -57,7 +57,8 @@ class HotCommandsTest {
             client.allocatedBytes(WARM_UP, bytes);
             long allocated = client.allocatedBytes(MEASURED, bytes);
             if (allocated >= NOISE_BYTES) {
-              // Measure again: allocations for class loading or recompilation do not recur.
+              // Class loading or JIT recompilation may have caused these allocations. Those are
+              // one-time costs, so measure again.
               allocated = client.allocatedBytes(MEASURED, bytes);
             }
             System.out.println("measured " + name + " " + allocated);
@@ -121,8 +122,9 @@ class HotCommandsTest {
   }
 
   /**
-   * Encodes a series of sorted set commands. The key name is also used as a member, so a long name
-   * rules out the listpack encoding.
+   * Encodes a series of sorted set commands on the given key. The commands also add the key's name
+   * as a member. A caller can therefore pass a long name to get a sorted set that is not
+   * listpack-encoded.
    */
   private static byte[] sortedSet(String key) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Random HyperLogLog commands, including on corrupt values. Each value's bytes are compared after
- * every change.
+ * Runs random HyperLogLog commands on Millrace and a real Redis. Some of the values are
+ * deliberately corrupt. After every change, both servers must store the same bytes.
  *
  * <p>Owned by: the test's thread.
  */

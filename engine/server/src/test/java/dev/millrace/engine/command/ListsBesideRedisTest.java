@@ -53,7 +53,8 @@ class ListsBesideRedisTest {
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {
       new ListMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS / 2);
       new SortMix(both, new SplittableRandom(seed)).run(COMMANDS / 8);
-      // Command names may differ in case.
+      // Convert the command names to lower case, because the two servers may propagate them in
+      // different case.
       List<List<String>> ours = lower(both.runner().takeStreamArguments());
       List<List<String>> theirs = lower(StreamBesideRedisTest.appendOnlyFile(redis));
       for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {

@@ -94,7 +94,10 @@ final class RandomCommands {
   private final RandomGenerator random;
   private final String[] keys;
 
-  /** A counter that spaces out the generated TTLs, so that clock skew cannot affect comparisons. */
+  /**
+   * The number of TTLs generated so far. It is used to space the TTLs far apart, so that clock skew
+   * between the servers cannot change which of two expiry times is later.
+   */
   private int times;
 
   RandomCommands(RandomGenerator random, String... keys) {
@@ -151,7 +154,7 @@ final class RandomCommands {
     return random.nextInt(bound);
   }
 
-  /** Returns a TTL in seconds that is far from the other generated TTLs. */
+  /** Returns a long TTL in seconds. Any two different results are at least 1,000 seconds apart. */
   long secondsToLive() {
     return 10_000 + 1_000L * (times++ % 500) * (1 + random.nextInt(3));
   }
@@ -162,7 +165,8 @@ final class RandomCommands {
     String number;
     if (chance(6)) {
       number = integer();
-      // A short TTL would expire on one server before the other.
+      // Negate positive numbers that could be short TTLs. With a short TTL, the key would expire on
+      // one server before the other.
       if (number.matches("-?\\d{1,15}") && !number.startsWith("-") && !number.equals("0")) {
         number = "-" + number;
       }

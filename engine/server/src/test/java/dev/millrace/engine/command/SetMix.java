@@ -27,6 +27,8 @@ final class SetMix {
   private final boolean draws;
 
   /**
+   * Creates a generator of random set commands.
+   *
    * @param draws whether to include SPOP, which removes different members on each server
    */
   SetMix(SideBySide both, RandomGenerator random, int clients, boolean draws) {

@@ -411,7 +411,8 @@ final class SortedSetMix {
   private void sample(int client) {
     switch (make.below(4)) {
       case 0 -> {
-        // The servers sample differently, so request all members.
+        // Each server picks different random members. Ask for more members than the set has, so
+        // that both servers return all of them.
         List<List<Object>> options =
             make.chance(2) ? List.of(List.of(make.anyOf("WITHSCORES"))) : List.of();
         Object count = make.chance(3) ? make.anyOf("a", "1.5", "-9223372036854775808") : "100000";

@@ -30,8 +30,8 @@ class StreamBesideRedisTest {
   private static final long CLOCK_MILLIS = 5_000;
 
   /**
-   * Numbers from this value up are treated as millisecond timestamps, which may differ between the
-   * servers by clock skew.
+   * The comparison treats any number at least this large as a timestamp in milliseconds. Timestamps
+   * need not match exactly, because each server reads its own clock.
    */
   private static final long MOMENT_MIN = 1_000_000_000_000L;
 
@@ -63,7 +63,8 @@ class StreamBesideRedisTest {
     for (int i = 0; i < ours.size(); i++) {
       String our = ours.get(i);
       String their = theirs.get(i);
-      // Redis normalizes the case of some keywords; Millrace propagates them as received.
+      // Ignore the case of the command name and of PXAT. Redis normalizes the case of some
+      // keywords, whereas Millrace propagates them as the client sent them.
       boolean word = i == 1 || their.equals("PXAT");
       boolean same = our.equals(their) || (word && our.equalsIgnoreCase(their));
       if (!same && !isSameMoment(our, their) && !(restore && i == 4)) {
@@ -85,7 +86,8 @@ class StreamBesideRedisTest {
    * are omitted.
    */
   static List<List<String>> appendOnlyFile(RealRedis redis) throws IOException {
-    // Redis may postpone AOF writes for up to two seconds during an fsync.
+    // Wait until Redis has written its AOF buffer to the file. While an fsync is running, Redis may
+    // postpone that write for up to two seconds.
     await().until(() -> redis.client().text("INFO", "persistence").contains("aof_buffer_length:0"));
     Path file = redis.directory().resolve("appendonlydir").resolve("appendonly.aof.1.incr.aof");
     byte[] bytes = Files.readAllBytes(file);
@@ -124,12 +126,13 @@ class StreamBesideRedisTest {
       replica.keyspace().expiryMode(ExpiryMode.IGNORE);
       for (int i = 0; i < 3_000; i++) {
         master.client().select(random.nextInt(3)).send(CommandRunner.encode(write(make)));
-        // Advance time so that keys expire on the master; the replica waits for the DEL.
+        // Advance the clocks, so that keys expire on the master. The replica deletes an expired key
+        // only when the master propagates a DEL.
         master.advanceMillis(random.nextInt(200));
         replica.setMillis(master.nowMillis() + 50);
         for (List<String> effect : master.takeStreamArguments()) {
           if (effect.size() == 2 && effect.get(1).matches("MULTI|EXEC")) {
-            continue; // skip MULTI and EXEC, because SELECT would be queued between them
+            continue; // inside MULTI, the SELECT below would only be queued
           }
           replica.client().select(Integer.parseInt(effect.getFirst()));
           String reply = replica.client().wire(effect.subList(1, effect.size()).toArray());

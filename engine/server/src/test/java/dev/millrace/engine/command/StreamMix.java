@@ -9,8 +9,11 @@ import java.util.regex.Pattern;
 
 /**
  * Runs random Redis Stream commands from several clients against both Millrace's handlers and a
- * real Redis. Timestamps are masked in the comparison. Entry IDs never depend on the clock, because
- * the auto-generated ID {@code *} is used only on a stream whose last ID is in the future.
+ * real Redis. The comparison ignores timestamps in the replies.
+ *
+ * <p>Entry IDs must not depend on the clock. The commands therefore use the auto-generated ID
+ * {@code *} only on a stream whose last ID is in the future. There, XADD just increments the last
+ * ID.
  *
  * <p>Owned by: the test's thread.
  */
@@ -368,7 +371,7 @@ final class StreamMix {
     Object[] whole = make.command(command, options);
     for (Object argument : whole) {
       if (argument.toString().matches("[0-9]{9,}") && !argument.equals(whole[4])) {
-        return; // skip huge counts, whose limit depends on the machine's memory
+        return; // skip a huge COUNT: the largest accepted value depends on the machine's memory
       }
     }
     both.same(client, whole);
@@ -414,8 +417,9 @@ final class StreamMix {
   }
 
   /**
-   * Deletes the newest entry, lowers the last ID with XSETID, and adds an entry. The new ID may be
-   * below the deleted ID, whose tombstone is still stored.
+   * Tests adding an entry whose ID is lower than that of a deleted entry, while the stream still
+   * stores the deleted entry as a tombstone. Deletes the newest entry, lowers the stream's last ID
+   * with XSETID, and then adds an entry.
    */
   private void lastIdSetBack(int client) {
     String key = key();

@@ -93,7 +93,11 @@ class StreamsBesideRedisTest {
         .replaceAll(":[T0-9]+\r\n:\\d+\r\n", ":T\r\n:N\r\n");
   }
 
-  /** Masks entries-read and lag, because an overflowed counter is not propagated to replicas. */
+  /**
+   * Masks the entries-read and lag fields of an XINFO reply. This is needed once entries-read has
+   * overflowed: the master does not propagate the overflowed value, so the replica reports
+   * different numbers.
+   */
   private static String withoutCounts(String info) {
     return info.replaceAll("(entries-read\r\n)\\S+(\r\n\\$3\r\nlag\r\n)\\S+", "$1?$2?");
   }

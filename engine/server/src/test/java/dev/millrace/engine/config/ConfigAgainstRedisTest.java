@@ -171,8 +171,8 @@ class ConfigAgainstRedisTest {
               "9223372036854775808",
               "-9223372036854775808",
               "007");
-      // Skip directives that have external side effects, or whose result depends on more than the
-      // value.
+      // Skip a directive if setting it has external side effects, such as binding a port. Also skip
+      // it if the reply to CONFIG SET depends on something other than the new value.
       Set<String> skipped =
           Set.of(
               "bind",
@@ -302,7 +302,8 @@ class ConfigAgainstRedisTest {
     int theirEnd = theirs.indexOf(signature);
     int ourEnd = ours.indexOf(signature);
     assertThat(settled(ours.subList(0, ourEnd))).isEqualTo(settled(theirs.subList(0, theirEnd)));
-    // Redis appends directives in hash table order, and adds a line for its default ACL user.
+    // Compare the appended lines in any order, because Redis writes them in hash table order. Redis
+    // also appends a line for its default ACL user, which settled() removes.
     assertThat(settled(ours.subList(ourEnd, ours.size())))
         .containsExactlyInAnyOrderElementsOf(settled(theirs.subList(theirEnd, theirs.size())));
   }

@@ -13,8 +13,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the age of a replica's data. The age is an upper bound, measured with a single monotonic
- * clock.
+ * Tests the age of a replica's data, which tells how long ago the data was last known to be
+ * current. The reported age may be too high, but never too low. It is measured with a single
+ * monotonic clock.
  */
 class DataAgeTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
@@ -22,7 +23,7 @@ class DataAgeTest {
   private static final long MILLI = 1_000_000;
   private static final long HOUR = 3_600_000;
 
-  // The origin of a monotonic clock is arbitrary.
+  // Start at a negative time, because a monotonic clock may start at any value.
   private long nowMillis = -5 * HOUR;
   private long limitSeconds = 10;
   private ReplicationHistory history = ReplicationHistory.ofMaster(ID);

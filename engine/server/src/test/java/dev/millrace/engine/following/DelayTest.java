@@ -33,7 +33,7 @@ class DelayTest {
   private void pass(long millis) {
     parts.nowMillis += millis;
     while (delay.run(parts.nowMillis)) {
-      // Each call stands for one executor loop iteration.
+      // Repeat until no work is due. Each call simulates one executor loop iteration.
     }
   }
 

@@ -33,8 +33,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The components of a replica, without a server, threads or files. The replication stream uses the
- * test command {@code NOTE word}, and the test controls the clock.
+ * A fixture that holds the components of a replica, without a server, threads or files. The test
+ * controls the clock.
+ *
+ * <p>The fixture defines a test command, {@code NOTE word}, which adds its argument to {@link
+ * #applied}. Tests replicate this command to see what the replica has applied.
  */
 final class FollowerParts implements AutoCloseable {
   final Config config = new Config();
@@ -58,7 +61,7 @@ final class FollowerParts implements AutoCloseable {
   final ReplicaPosition position;
   final MasterStreamQueue queue;
 
-  /** The arguments of the applied NOTE commands, in order. */
+  /** The argument of each NOTE test command that the replica has applied, in order. */
   final List<String> applied = new ArrayList<>();
 
   /**

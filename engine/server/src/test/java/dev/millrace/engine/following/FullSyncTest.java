@@ -144,8 +144,8 @@ class FullSyncTest extends TakeoverFixture {
     assertThat(keeper.isStill(log)).isTrue();
     assertThat(parts.stream.offset()).isEqualTo(here);
     assertThat(history()).isEqualTo(StreamOnDisk.HISTORY);
-    // A diverged server must write a new AOF if it is promoted, or do another full sync if it stays
-    // a replica.
+    // The aborted sync leaves the server marked as diverged. The server must therefore do another
+    // full sync, or write a new AOF if it is promoted instead.
     assertThat(parts.condition.isDiverged()).isTrue();
   }
 

@@ -39,7 +39,10 @@ class RollbackTest extends TakeoverFixture {
 
   private final RollbackProgress progress = new RollbackProgress(Environment.SYSTEM);
 
-  /** The arguments of the NOTE test commands that the rollback replayed. */
+  /**
+   * Records what the rollback has replayed. The test's writes are {@code NOTE word} commands, and
+   * each replayed command adds its word to this list.
+   */
   private final List<String> replayed = new CopyOnWriteArrayList<>();
 
   private long availableBytes = Long.MAX_VALUE;
@@ -197,8 +200,8 @@ class RollbackTest extends TakeoverFixture {
     hear("one");
     long fork = parts.stream.offset();
     hear("lost");
-    // Wait until the AOF is fully written. Otherwise the rollback would poll for that, and each
-    // poll would increment the "looks" counter.
+    // The test asserts below that the rollback checks the AOF only once. The rollback repeats that
+    // check until the AOF is fully written, so wait for the write first.
     await().until(() -> log.writtenOffset() == parts.stream.offset());
     rejoin = rejoinWith();
     for (int attempt = 0; attempt < 2; attempt++) {

@@ -14,8 +14,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests pinning a sleeping thread (the follower) to the core of the thread that wakes it (the
- * waker). Uses the real OS scheduler. On a single-core machine, no thread may ever be pinned.
+ * Tests CPU pinning with the real OS scheduler. One thread (the waker) pins a sleeping thread (the
+ * follower) to the core on which the waker runs. On a single-core machine, the tests expect that no
+ * thread is ever pinned.
  */
 class CoreAffinityTest {
   private final String allCores = ownCores();

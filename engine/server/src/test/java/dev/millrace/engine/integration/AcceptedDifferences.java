@@ -8,10 +8,10 @@ import java.util.regex.Pattern;
 /**
  * Lists the differences from Redis that the differential test accepts, each with its reason.
  *
- * <p>Behavior that Redis leaves unspecified is not listed here, because {@code commands.txt} does
- * not generate it. That covers lex ranges over mixed scores, SORT BY nosort on a set, the choice of
- * random members (only their count is compared), and OBJECT REFCOUNT (which exposes Redis's shared
- * objects).
+ * <p>Behavior that Redis leaves unspecified needs no entry, because the templates in {@code
+ * commands.txt} avoid it. They generate no lex ranges over members with different scores, no SORT
+ * BY nosort on a set, and no OBJECT REFCOUNT (which exposes Redis's shared objects). If a command
+ * returns random members, the test compares only how many it returns.
  */
 final class AcceptedDifferences {
   private static final List<String> MAY_RETURN_ENCODINGS = List.of("OBJECT", "EXEC", "EVAL");
@@ -24,8 +24,8 @@ final class AcceptedDifferences {
   }
 
   /**
-   * Accepts a score of -0 in place of 0. The servers may use different encodings, and a skiplist
-   * keeps -0 while a listpack stores 0.
+   * Accepts replies that differ only in a score of -0 versus 0. A skiplist preserves -0, whereas a
+   * listpack stores it as 0, and the two servers may encode the same sorted set differently.
    */
   private static boolean isScoreOfNegativeZero(List<Object> command, byte[] our, byte[] their) {
     return command.stream().anyMatch(word -> word.toString().startsWith("zset:"))
@@ -40,8 +40,9 @@ final class AcceptedDifferences {
   }
 
   /**
-   * In Redis, SORT permanently converts a small sorted set to a skiplist. In Millrace, reads never
-   * change the encoding.
+   * Accepts replies in which one server reports the skiplist encoding and the other reports
+   * listpack. In Redis, SORT permanently converts a small sorted set to a skiplist. In Millrace,
+   * reads never change the encoding.
    */
   private static boolean isEncodingOfSortedSet(List<Object> command, byte[] our, byte[] their) {
     return MAY_RETURN_ENCODINGS.contains(command.getFirst().toString().toUpperCase(Locale.ROOT))

@@ -14,7 +14,10 @@ import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.csc.CacheConfig;
 
-/** Jedis refuses client-side caching unless the server reports Redis 7.4 or later. */
+/**
+ * Checks that client-side caching in Jedis works with the Redis version that Millrace reports by
+ * default. Jedis refuses to cache unless the server reports Redis 7.4 or later.
+ */
 @Tag("server")
 class ClientSideCachingTest {
   @Test

@@ -19,12 +19,18 @@ import java.util.random.RandomGenerator;
 final class CommandGrammar {
   private static final int REPEATED_MAX = 4;
 
-  /** One time in this many, a repeated template element gets a much higher repeat limit. */
+  /**
+   * A repeated template element normally appears at most {@link #REPEATED_MAX} times. With a
+   * probability of 1/MANY, the limit is {@link #MANY_MAX} instead.
+   */
   private static final int MANY = 150;
 
   private static final int MANY_MAX = 200;
 
-  /** A blocking command is kept only one time in this many, because each blocks for 100 ms. */
+  /**
+   * Blocking commands are picked this many times less often than their weights say, because each
+   * one blocks for 100 ms.
+   */
   private static final int BLOCKING_ONE_IN = 100;
 
   /** How the replies of two servers are compared. */
@@ -94,7 +100,9 @@ final class CommandGrammar {
   private final List<Form> scriptable = new ArrayList<>();
 
   /**
-   * @param has whether the server supports the named command
+   * Loads the templates from {@code commands.txt}.
+   *
+   * @param has tests whether the server supports the command with the given name
    */
   CommandGrammar(Predicate<String> has) {
     this(lines(), has);

@@ -176,7 +176,7 @@ class CompatibilityTest {
     }
   }
 
-  /** Covers every kind of key specification. */
+  /** The command lines in {@link #LINES} cover every kind of key specification. */
   @Test
   void commandGetkeysShouldMatchRedis() {
     for (String line : LINES) {
@@ -265,8 +265,9 @@ class CompatibilityTest {
       Object children = one.remove("subcommands");
       one.replaceAll((field, value) -> show(value).replace(", deprecated_since, 2.8.12", ""));
       if (children != null) {
-        // Compare only subcommands that both servers have. The docs list those that Millrace lacks,
-        // and Millrace may have newer ones.
+        // Compare only the subcommands that both servers have. Millrace lacks some subcommands,
+        // which docs/compatibility.md lists. It may also have subcommands that are newer than this
+        // Redis.
         Map<String, Object> known = docs(list(children));
         known
             .keySet()

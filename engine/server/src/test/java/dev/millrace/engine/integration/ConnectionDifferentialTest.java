@@ -89,7 +89,8 @@ class ConnectionDifferentialTest {
       for (int i = 0; i < SeededPipeline.FIRST_LARGE; i++) {
         compare(new SeededPipeline(1000L * setup, i), reference, tested);
       }
-      // A large pipeline takes seconds, so each setup tests only one way of closing the connection.
+      // Run only one large pipeline per server configuration, because each takes seconds. The
+      // configurations take turns in how the pipeline closes its connection.
       int large = SeededPipeline.FIRST_LARGE + setup % Ending.values().length;
       compare(new SeededPipeline(1000L * setup, large), reference, tested);
       assertThat(millrace.log()).doesNotContain("unexpected error", "Closing client");
@@ -115,8 +116,9 @@ class ConnectionDifferentialTest {
               .as("%s", pipeline)
               .isEqualTo(run(redis, pipeline, Ending.QUIT));
       case RESET -> {
-        // On any server, timing decides how many commands run before the reset. Those commands must
-        // be a prefix of the pipeline.
+        // Timing decides how much of the pipeline a server runs before it sees the reset. Read how
+        // many writes Millrace ran, and send only that prefix of the pipeline to Redis. The
+        // datasets must then match.
         Object steps = millrace.peer.client().call("GET", SeededPipeline.STEPS_KEY);
         int done =
             steps == null

@@ -68,12 +68,12 @@ class CrashTest {
   }
 
   /**
-   * A client that repeatedly increments its counter and appends one byte to a key named after the
-   * new value. At most one command is in flight at the kill, so the expected state is known except
-   * for that command.
+   * A client that alternates two commands: it increments its counter, and then appends one byte to
+   * a key whose name contains the counter's new value. It waits for each reply. When the server is
+   * killed, the outcome of at most one command is therefore unknown.
    *
-   * <p>Owned by: the test's thread between {@link #join} and {@link #start}, otherwise the writer
-   * thread.
+   * <p>Owned by: the writer thread from {@link #start} until {@link #join}, and the test's thread
+   * at all other times.
    */
   private static final class Writer {
     private final String name;
@@ -112,7 +112,7 @@ class CrashTest {
           acknowledged.countDown();
         }
       } catch (UncheckedIOException e) {
-        // The server was killed.
+        // Expected: the connection breaks when the test kills the server.
       } catch (AssertionError e) {
         wrong = e;
       } finally {

@@ -228,7 +228,8 @@ class DelayedReplicaTest {
     master.client().text("SELECT", "5");
     master.client().text("SET", "applied", "v");
     eventually(() -> hasJournaled(master, replica));
-    // Wait, so that the AOF's ledger records a separate timestamp for this write.
+    // Wait before the next write, so that the AOF's metadata (the ledger) records different times
+    // for the two writes.
     sleepMillis(1500);
     eventually(() -> state(replica).equals("level"));
     long held = replica.offset();
@@ -261,7 +262,8 @@ class DelayedReplicaTest {
       fill(master.client(), 7);
       awaitJournaled(master, replica);
       long base = baseAt(replica.logDirectory());
-      // Stop mid-segment; at a segment boundary the rewrite would start immediately.
+      // Make the replica stop applying in the middle of a segment, so that the BGREWRITEAOF below
+      // is only scheduled. At a segment boundary, the rewrite would start immediately.
       replica.client().text("MILLRACE", "APPLY", "UNTIL", Long.toString(base + 5000));
       replica.client().text("MILLRACE", "APPLY", "CATCHUP");
       await().atMost(TIMEOUT).until(() -> state(replica).equals("held"));
@@ -405,8 +407,8 @@ class DelayedReplicaTest {
           .contains("the dataset is at offset " + replica.offset());
       assertThat(client.text("CONFIG", "GET", "repl-apply-until")).contains("-1");
 
-      // Promotion followed by a full sync must clear the APPLY UNTIL offset, which refers to the
-      // old dataset.
+      // Set an APPLY UNTIL offset, promote the replica, and then make it do a full sync. The offset
+      // refers to the old dataset, so the replica must have cleared it.
       client.text("MILLRACE", "APPLY", "UNTIL", Long.toString(replica.offset()));
       client.text("REPLICAOF", "NO", "ONE");
       master.client().text("SET", "b", "v");

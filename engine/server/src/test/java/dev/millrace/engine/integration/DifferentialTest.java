@@ -32,7 +32,8 @@ class DifferentialTest {
   private static final int LOG_SHOWN = 5_000;
 
   /**
-   * A HyperLogLog's encoding is visible in its bytes, so all servers need the same sparse limit.
+   * The directive that limits the size of a sparse HyperLogLog. All servers need the same limit,
+   * because the test compares raw values, and the sparse and dense encodings have different bytes.
    */
   private static final String SPARSE = "--hll-sparse-max-bytes";
 

@@ -40,7 +40,8 @@ class DualChannelTest {
       assertThat(first.text("PSYNC", "?", "-1")).isEqualTo("DUALCHANNELSYNC");
       try (RespClient second = RespClient.connect(master.port())) {
         String[] stands = requestRdb(second);
-        // Write after the snapshot but before the second PSYNC; the AOF retains these writes.
+        // Write after the snapshot, but before the replica requests the stream with its second
+        // PSYNC. The master must keep these writes in its AOF and send them later.
         master.client().text("SELECT", "3");
         master.client().text("SET", "during", "sync");
         assertThat(first.call("REPLCONF", "set-rdb-client-id", "999999"))
@@ -61,7 +62,7 @@ class DualChannelTest {
       await()
           .atMost(TIMEOUT)
           .until(() -> master.info("replication").toString().contains("state=online"));
-      // The second PSYNC counts as part of the one full sync.
+      // The second PSYNC is part of the full sync, so INFO must not count it as a partial resync.
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isZero();
       assertThat(master.infoNumber("stats", "sync_partial_err")).isZero();

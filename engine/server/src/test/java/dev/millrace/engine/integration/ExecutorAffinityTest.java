@@ -130,8 +130,8 @@ class ExecutorAffinityTest {
 
       for (int i = 0; i < 50; i++) {
         server.client().text("PING");
-        // The BLPOP timeout unpins the executor, because no event loop is waiting for the executor
-        // at that moment.
+        // Make the executor unpin itself, by letting a BLPOP time out while no event loop is
+        // waiting for the executor. The executor must still stay on the core set by taskset.
         server.client().call("BLPOP", "none", "0.001");
         assertThat(coresByThread()).containsEntry(EXECUTOR, first);
       }

@@ -35,7 +35,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FullSyncTest {
   private static final String ID = "a".repeat(40);
 
-  /** The directive that sets how large an RDB must be before clients notice that it is loading. */
+  /**
+   * An RDB that is smaller than the value of this directive loads without clients noticing. Tests
+   * lower the value to observe a load in progress.
+   */
   private static final String EVENTS_INTERVAL = "--loading-process-events-interval-bytes";
 
   private static final int KEYS = 300;
@@ -248,7 +251,8 @@ class FullSyncTest {
           .atMost(TIMEOUT)
           .until(() -> RespClient.render(replica.client().call("GET", "k")).equals("v"));
       assertThat(replica.client().text("DBSIZE")).isEqualTo(Integer.toString(KEYS + 2));
-      // After the link drops, another full sync follows, because this master has no partial resync.
+      // This master does not support PSYNC. After it closes the link, the replica must therefore do
+      // another full sync.
       await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 4);
       assertThat(master.asked()).noneMatch(each -> each.startsWith("REPLCONF ACK"));
       assertThat(master.syncsAsked().get(1)).isEqualTo("SYNC");
@@ -362,7 +366,8 @@ class FullSyncTest {
       });
       replica.follow(master.port());
       await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
-      // The dataset no longer matches its replication history, so partial resync is not allowed.
+      // The failed load has already discarded the old dataset. The replica must therefore request a
+      // full sync instead of resuming from its old offset.
       assertThat(master.syncsAsked().get(1)).isEqualTo("PSYNC ? -1");
       assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
       assertThat(replica.client().text("BGREWRITEAOF")).contains("scheduled");

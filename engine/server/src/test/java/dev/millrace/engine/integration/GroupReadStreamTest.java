@@ -43,7 +43,8 @@ class GroupReadStreamTest {
       assertThat(comparable(ours))
           .isEqualTo(comparable(twins.real()))
           .anyMatch(command -> command.startsWith("XCLAIM s g c2 0 3-1 TIME"));
-      // Redis propagates XGROUP SETID only for reads with NOACK; see docs/compatibility.md.
+      // Millrace also propagates XGROUP SETID for a read without NOACK, which Redis does not. See
+      // docs/compatibility.md.
       assertThat(ours).contains("XGROUP SETID s g 1-1 ENTRIESREAD 1");
     }
   }

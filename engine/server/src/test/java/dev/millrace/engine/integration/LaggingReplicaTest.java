@@ -66,8 +66,8 @@ class LaggingReplicaTest {
   }
 
   /**
-   * Simulates a full disk by starting a base snapshot that reserves more space than the volume has.
-   * AOF writes stall until the returned draft is closed.
+   * Simulates a full disk. Starts a base snapshot that reserves more space than the volume has, and
+   * returns that unfinished snapshot. AOF writes stall until the caller closes it.
    */
   private BaseDraft claimTheVolume() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
@@ -154,8 +154,8 @@ class LaggingReplicaTest {
 
       assertThat(master.infoNumber("replication", "log_first_byte_offset"))
           .isGreaterThan(20 * MEGABYTE);
-      // A new full sync also proves the disconnect, because the replica may reconnect between two
-      // polls.
+      // Wait until the master has disconnected the replica. The replica may reconnect before the
+      // test sees that, so also accept a new full sync as proof.
       await()
           .atMost(Followers.PATIENCE)
           .until(() ->
@@ -174,7 +174,8 @@ class LaggingReplicaTest {
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitEqual(master, replica);
       RespClient client = master.client();
-      // Pause the cron, which would otherwise detect the stalled disk.
+      // Once the cron detects a stalled disk, the master replicates without waiting for AOF writes.
+      // Pause the cron, to check first that the master does wait until then.
       client.text("DEBUG", "PAUSE-CRON", 1);
       client.text("WAITAOF", 1, 0, 0);
 
@@ -199,8 +200,9 @@ class LaggingReplicaTest {
 
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitEqual(master, replica);
-        // Check that no base snapshot exists. Do so before the next write, because a snapshot at a
-        // later offset would succeed.
+        // Confirm that the master could not write the snapshot file. Check this before the next
+        // write: the file's name contains the offset, and the test has blocked only the current
+        // name.
         assertThat(master.infoNumber("persistence", "aof_base_size")).isZero();
         master.client().text("SET", "after", "v");
         Followers.awaitEqual(master, replica);

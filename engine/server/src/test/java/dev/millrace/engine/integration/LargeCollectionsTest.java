@@ -116,8 +116,10 @@ class LargeCollectionsTest {
   }
 
   /**
-   * Warms up the JIT for the encoding conversion, which runs only once per collection. In the
-   * interpreter, converting a 512-field listpack takes a millisecond on a slow machine.
+   * Fills and deletes many small collections, so that the JIT compiles the code that converts a
+   * growing collection to its large encoding. That code runs only once per collection. Without the
+   * JIT, converting a 512-field listpack takes a millisecond on a slow machine, which would fail
+   * the test.
    */
   private static void warm(RespClient client, Kind kind) {
     client.text("FLUSHALL");

@@ -21,9 +21,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests servers that apply the replication stream late, after the expiry times in its commands have
- * passed. The master removed or extended many of those TTLs in time, so a late server must keep
- * that data too.
+ * Tests servers that apply the replication stream after the expiry times in its commands have
+ * passed.
+ *
+ * <p>For example, the master gives a key a short TTL, and removes the TTL before the key expires. A
+ * server that applies both commands much later must not delete the key in between.
  */
 @Tag("long")
 @Tag("server")

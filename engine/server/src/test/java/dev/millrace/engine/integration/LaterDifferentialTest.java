@@ -79,8 +79,9 @@ class LaterDifferentialTest {
       for (Peer replica : ourReplicas) {
         assertThat(values(replica)).as("the replica on %d", replica.port()).isEqualTo(expected);
       }
-      // Compare Redis's two replicas with each other, because both may differ from their master.
-      // See StreamLoad.isPropagatedExactlyByRedis.
+      // Redis propagates some commands inexactly (see StreamLoad.isPropagatedExactlyByRedis), so
+      // its replicas may differ from it. Compare its Millrace replica with its Redis replica
+      // instead.
       assertThat(values(millraceOfTheirs)).as("Redis's replicas").isEqualTo(values(redisOfTheirs));
       ours.stop();
       ours.restart();

@@ -131,7 +131,8 @@ public final class LaterWrites {
 
   private void requireAllSent(Set<String> writes) {
     Set<String> later = new TreeSet<>(writes);
-    // Only a master may send this command; SlotDeletionTest covers it.
+    // Exempt CLUSTER FLUSHSLOT, because the server accepts it only from a master. SlotDeletionTest
+    // covers it.
     later.remove("cluster|flushslot");
     try (RealRedis redis = RealRedis.start()) {
       later.removeAll(writeCommands(redis));
@@ -179,8 +180,8 @@ public final class LaterWrites {
   }
 
   /**
-   * Copies values with RESTORE and BF.LOADCHUNK. Templates cannot generate these commands, because
-   * their arguments come from another command's reply.
+   * Copies a hash with DUMP and RESTORE, and a Bloom filter with BF.SCANDUMP and BF.LOADCHUNK. A
+   * command template cannot express this, because the second command needs the reply to the first.
    */
   private void copyInParts(RespClient client) {
     if (client.call("DUMP", "hash:" + random.nextInt(5)) instanceof byte[] payload) {

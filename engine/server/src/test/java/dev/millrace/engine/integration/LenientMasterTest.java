@@ -120,8 +120,8 @@ class LenientMasterTest {
   }
 
   /**
-   * Returns the command as a master would propagate it. If MSETEX has several expiry options, only
-   * the last is rewritten to PXAT.
+   * Returns the command as a stock master would propagate it. Only MSETEX changes: the master
+   * rewrites its last expiry option to PXAT, and leaves any earlier expiry options as they are.
    */
   private static Object[] propagated(Object[] command) {
     if (command[0].equals("MSETEX")) {

@@ -69,9 +69,10 @@ class LiveMigrationTest {
   }
 
   /**
-   * Returns a random Redis Stream command that Redis replicates exactly. Some commands make even
-   * Redis's own replicas diverge; {@link LaterDifferentialTest} covers those by comparing a
-   * Millrace replica with a Redis replica.
+   * Returns a random Redis Stream command that has the same effect on a Redis master and on its
+   * replicas. This excludes some commands, after which even a Redis replica differs from its
+   * master. {@link LaterDifferentialTest} covers those, by comparing a Millrace replica with a
+   * Redis replica.
    */
   private Object[] propagatedByRedis() {
     Object[] command = streams.later();

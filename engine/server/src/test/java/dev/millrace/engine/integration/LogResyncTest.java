@@ -130,8 +130,9 @@ class LogResyncTest {
   @Test
   @Tag("long")
   void l5_aReplicaAheadOfTheRecoveredMasterShouldGetAFullSync() throws Exception {
-    // With appendfsync no, the end of the AOF is never recorded as durable. Truncating it therefore
-    // looks like a power failure.
+    // The test simulates a power failure by truncating the AOF. A power failure can lose only bytes
+    // that were not fsynced, so use appendfsync no: the master then never records the end of its
+    // AOF as durable.
     try (LiveServer master = LiveServer.start("--appendfsync", "no");
         RealRedis ahead = Followers.stock(master.port());
         RealRedis behind = Followers.stock(master.port())) {
@@ -184,14 +185,14 @@ class LogResyncTest {
       link.speed(2 * MEGABYTE);
       Traffic.set(master.port(), "burst", 64, valueBytes, 3 * burst);
 
-      // Once the AOF has caught up, the backlog frees its memory, except for a pool of 64 blocks of
-      // 1 MB. If the master buffered the slow replica's data in memory, the whole burst would stay
-      // resident.
+      // Check that the master does not keep the slow replica's pending data in memory. Once the
+      // writes are in the AOF, the backlog must free its memory, except for a pool of 64 blocks of
+      // 1 MB.
       await()
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(() -> assertThat(residentBytes(master) - resident).isLessThan(burst));
-      // Before the master switches the replica to the AOF, the kernel's socket buffer must drain.
-      // That buffer holds a few megabytes, so allow several seconds.
+      // Wait until the master serves the replica from the AOF instead of the backlog. This takes
+      // several seconds, because a few megabytes in the kernel's socket buffer must drain first.
       await()
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(() ->

@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests partial resync from the AOF at scale: a 50 MB dataset, a stock replica that misses 100 MB,
- * a 1 MB backlog, 16 MB segments and transfers at 32 MB/s. Writers must not be stalled.
+ * Checks that a large partial resync from the AOF does not stall the master's writers. The dataset
+ * has 50 MB, and a stock replica misses 100 MB of writes. The master has a 1 MB backlog and 16 MB
+ * segments, and sends at 32 MB/s.
  */
 @Timeout(480)
 @Tag("server")
@@ -48,16 +49,16 @@ class LongAbsenceTest {
       Traffic.set(master.port(), "key", KEYS, VALUE_BYTES, DATASET_BYTES);
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitLink(replica);
-        // Give the replica its own core, as on a separate host, so that its CPU use is not
-        // measured.
+        // Run the replica on its own core, as if it were on a separate host. Its CPU use then
+        // cannot affect the latency measured on the master.
         Signals.confine(replica.processId(), ends.getLast());
         Signals.confine(master.processId(), ends.getFirst());
         Signals.confine(here, ends.getFirst());
         List<String> measured = new ArrayList<>();
         boolean unstalled = false;
         for (int round = 1; round <= ROUNDS && !unstalled; round++) {
-          // Retry, because noise may spoil a latency measurement. Correctness is checked every
-          // round.
+          // Other load on the machine may spoil a latency measurement, so only one round has to
+          // meet the latency limit. The resync must be correct in every round.
           Round result = missAndReturn(master, replica, writer, round);
           measured.add(result.toString());
           unstalled = result.isUnstalled();

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests more simultaneous resyncs from the AOF than there are transfer threads. */
+/**
+ * Tests a master from whose AOF many replicas resync at the same time. There are more replicas than
+ * transfer threads, so some replicas must wait for their turn.
+ */
 @Timeout(180)
 @Tag("server")
 class ManyReturnsTest {

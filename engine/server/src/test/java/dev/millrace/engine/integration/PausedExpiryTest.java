@@ -9,7 +9,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A CLIENT PAUSE inside a transaction suspends expiry only once the transaction has ended. */
+/**
+ * Tests a transaction that runs CLIENT PAUSE and then writes to an expired key. A pause normally
+ * stops the deletion of expired keys, but that must take effect only after the transaction has
+ * ended.
+ */
 @Timeout(60)
 @Tag("server")
 class PausedExpiryTest {

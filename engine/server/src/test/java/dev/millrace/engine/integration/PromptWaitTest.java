@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Timeout;
 class PromptWaitTest {
   private static final int WAITS = 400;
 
-  /** The allowed slowdown of WAIT: half of the batching delay. */
+  /**
+   * How much slower WAIT may become under heavy writes. This is half of the time for which the
+   * master holds data back to batch it.
+   */
   private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** Time for the server to notice the write rate, which it samples every 100 ms. */

@@ -17,8 +17,8 @@ final class RandomArguments {
   static final int DATABASES = 3;
 
   /**
-   * The longest TTL generated for the template argument {@code soon}. Comparisons with Redis do not
-   * use that argument.
+   * The maximum of the short TTLs that the template argument {@code soon} generates. Results with
+   * such TTLs depend on timing, so tests that compare replies with Redis do not use that argument.
    */
   static final int SOON_MILLIS = 10;
 
@@ -29,15 +29,16 @@ final class RandomArguments {
   };
 
   /**
-   * Prefixes of keys that are never swapped for a key of another type: "lex" (sorted sets with
-   * equal scores) and "seq" (lists). The commands that use these keys would give unordered or
-   * random replies on other values.
+   * The generator occasionally gives a command a key of the wrong type, but it never replaces a key
+   * with one of these prefixes. "lex" keys hold sorted sets with equal scores, and "seq" keys hold
+   * lists. On other values, the commands that use these keys would give unordered or random
+   * replies, which cannot be compared.
    */
   private static final List<String> ALWAYS_OF_A_KIND = List.of("lex", "seq");
 
   /**
-   * Returns whether the argument is a key with a prefix in {@link #ALWAYS_OF_A_KIND}. Replacing
-   * such a key would make the reply unspecified.
+   * Returns whether the argument is a key that must not be replaced by a random other argument.
+   * {@link #ALWAYS_OF_A_KIND} explains why.
    */
   static boolean isAlwaysOfAKind(Object argument) {
     return ALWAYS_OF_A_KIND.stream().anyMatch(kind -> argument.toString().startsWith(kind + ":"));

@@ -159,7 +159,8 @@ class RdbChannelTest {
       try (RespClient second = RespClient.connect(master.port())) {
         second.text("REPLCONF", "rdb-channel", "1", "main-ch-client-id", id);
       }
-      // The RDB channel closed before requesting the RDB; the master drops the main channel.
+      // The replica closed its RDB channel without requesting the RDB. The master must therefore
+      // close the main channel too.
       await().atMost(TIMEOUT).until(() -> first.isAtEnd());
       assertThat(RespClient.render(late.call("REPLCONF", "main-ch-client-id", id)))
           .contains("Unrecognized RDB client id");
@@ -253,8 +254,8 @@ class RdbChannelTest {
   }
 
   /**
-   * Returns the fake master's script for the main channel, which sends +RDBCHANNELSYNC and then a
-   * batch of INCR commands.
+   * Returns a script that plays the master's side of the main channel. The script sends
+   * +RDBCHANNELSYNC and then a batch of INCR commands.
    */
   private static ScriptedMaster.Script streaming(AtomicLong sent, int increments) {
     return link -> {

@@ -169,7 +169,8 @@ class RdbExchangeTest {
 
   private static List<String> encodings(Peer server) {
     List<?> keys = (List<?>) java.util.Objects.requireNonNull(server.client().call("KEYS", "*"));
-    // Skip strings: a short raw string becomes embstr on load, in Redis too.
+    // Skip strings, because their encoding may change when the RDB is loaded. Both servers load a
+    // short raw string as embstr.
     return keys.stream()
         .filter(key -> !server.client().text("TYPE", key).equals("string"))
         .map(key -> RespClient.render(key) + " " + server.client().text("OBJECT", "ENCODING", key))

@@ -151,7 +151,7 @@ class RedissonTest {
     assertThat(afterwards.get(30, TimeUnit.SECONDS)).isTrue();
   }
 
-  @SuppressWarnings("deprecation") // RedissonRedLock is the lock under test.
+  @SuppressWarnings("deprecation") // RedissonRedLock is deprecated, but is under test.
   private static RLock redLock(RLock... locks) {
     return new RedissonRedLock(locks);
   }

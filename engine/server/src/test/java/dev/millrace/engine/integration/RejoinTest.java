@@ -97,8 +97,8 @@ class RejoinTest {
 
       List<Path> discardedTailFiles = discardedTailFiles(old);
       assertThat(discardedTailFiles).hasSize(1);
-      // Ignore SELECT commands, because the old master may have emitted an extra one after its
-      // replica disconnected.
+      // The file must contain exactly the writes that the rollback discarded. Ignore SELECT
+      // commands, because the old master may have added one after its replica disconnected.
       String kept = Files.readString(discardedTailFiles.getFirst(), StandardCharsets.ISO_8859_1);
       assertThat(kept.replace("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "")).isEqualTo(lost(3));
 
@@ -199,8 +199,8 @@ class RejoinTest {
       long copies = third.infoNumber("stats", "sync_full");
       long copiesOfFirst = first.infoNumber("stats", "sync_full");
 
-      // The first server's own replica also has the discarded writes, so both servers must roll
-      // back.
+      // The first server has writes that the new master lacks, and it has replicated them to its
+      // own replica. Both must therefore roll back.
       first.follow(third.port());
       Followers.awaitEqual(third, first, chained);
       assertThat(third.infoNumber("stats", "sync_full")).as(() -> resyncs(third)).isEqualTo(copies);

@@ -184,7 +184,10 @@ class ReplicaTest {
     }
   }
 
-  /** A newer master may send unknown commands; skipping them would lose writes. */
+  /**
+   * A newer master may send a command that the replica does not know. Skipping the command would
+   * lose a write, so the replica must stop there.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"0", "60"})
   @Tag("long")
@@ -286,7 +289,8 @@ class ReplicaTest {
       } else {
         replica.kill();
       }
-      // The replica must remember the selected database: the master does not repeat SELECT.
+      // This write goes to database 3, but the master sends no new SELECT for it. The replica must
+      // therefore remember the selected database across its restart.
       master.client().text("SET", "while", "away");
       replica.restart();
       Followers.awaitEqual(master, replica);

@@ -78,8 +78,8 @@ class RestartTest {
       assertThat(server.offset()).isEqualTo(offset);
       assertThat(server.log()).contains("keys from the base and 2 commands");
       try (Stream<Path> files = Files.list(server.logDirectory())) {
-        // Expect two RDB files, because the previous base snapshot is retained for a while in case
-        // of a rollback.
+        // Expect two RDB files: the new base snapshot and the previous one. The server keeps the
+        // previous one for a while, because a rollback may need it.
         assertThat(files.filter(file -> file.toString().endsWith(".rdb"))).hasSize(2);
       }
       // With no writes since the restart, a rewrite does not start a new segment.

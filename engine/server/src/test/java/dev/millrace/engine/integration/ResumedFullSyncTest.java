@@ -77,8 +77,10 @@ class ResumedFullSyncTest {
   }
 
   /**
-   * Runs a full sync, interrupts it twice, and checks that it resumes. A write follows each
-   * interruption, so that the master cannot simply reuse a snapshot that is still current.
+   * Runs a full sync, interrupts it twice, and checks that it resumes each time.
+   *
+   * <p>The master gets a write after each interruption. This proves that the transfer also resumes
+   * when the snapshot is no longer up to date.
    */
   private static void syncThroughTwoBreaks(Peer master, SlowLink link, Peer replica) {
     beginAndBreak(link, BASE_BYTES / 3, replica);
@@ -225,8 +227,8 @@ class ResumedFullSyncTest {
 
     Path base = BrokenSync.files(master.logDirectory(), "base-").getFirst();
     byte[] before = Files.readAllBytes(base);
-    // Rewrite until the snapshot file differs. The timestamp in its header changes only once per
-    // second.
+    // Rewrite the AOF until the new snapshot differs from the old one. The data is the same, so the
+    // test relies on the timestamp in the RDB header, which changes only once per second.
     await()
         .atMost(Followers.PATIENCE)
         .until(() -> {

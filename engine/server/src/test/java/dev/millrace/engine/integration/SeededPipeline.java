@@ -14,9 +14,13 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A random pipeline of commands, generated from a seed. It also defines how the client reads the
- * replies and how it disconnects. Indices 0 to 15 cover every combination of pipeline size and kind
- * of disconnect. Each write is a transaction that also increments {@link #STEPS_KEY}.
+ * replies and how the client disconnects.
  *
+ * <p>Each write is a transaction that also increments {@link #STEPS_KEY}, so a test can tell how
+ * many writes the server has run.
+ *
+ * @param index selects the pipeline's size and the kind of disconnect; 0 to 15 cover every
+ *     combination
  * @param writesMax maximum number of writes; the pipeline stops before exceeding it
  */
 record SeededPipeline(long seed, int index, int writesMax) {
@@ -80,13 +84,14 @@ record SeededPipeline(long seed, int index, int writesMax) {
   }
 
   /**
-   * Sends the pipeline, and reads replies until the server closes the connection. If the pipeline
-   * ends with a reset, reads nothing.
+   * Sends the pipeline, and reads replies until the server closes the connection. If the client is
+   * to reset the connection, it reads no replies.
    */
   Received converse(Socket socket, Ending ending) throws Exception {
     socket.setSoTimeout(TIMEOUT_MILLIS);
     SplittableRandom random = new SplittableRandom(seed + index);
-    // Most of the largest pipelines are sent in full before the first read, as redis-py does.
+    // For the largest pipeline size, usually send all requests before reading any reply, as
+    // redis-py does.
     Reading reading =
         index >= FIRST_LARGE && random.nextInt(4) > 0
             ? Reading.AFTER_WRITING
@@ -125,9 +130,9 @@ record SeededPipeline(long seed, int index, int writesMax) {
     OutputStream out =
         new BufferedOutputStream(socket.getOutputStream(), random.nextInt(1_000, 100_000));
     int steps = random.nextInt(stepsMax() * 7 / 8, stepsMax() + 1);
-    // Use a blocking command only if the pipeline ends with QUIT. EOF would cancel the blocked
-    // command. Redis 8.8 also never reports a protocol error that arrives in the same read as a
-    // blocking command.
+    // Use a blocking command only if the pipeline ends with QUIT, because the other endings could
+    // not be compared. Closing the connection would cancel the blocked command. And Redis 8.8 never
+    // reports a protocol error that it reads together with a blocking command.
     boolean mayBlock = ending() == Ending.QUIT;
     int writes = 0;
     for (int step = 0; step < steps; step++) {

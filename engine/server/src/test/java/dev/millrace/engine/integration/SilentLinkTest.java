@@ -32,8 +32,8 @@ class SilentLinkTest {
   private static final int TIMEOUT_SECONDS = 4;
 
   /**
-   * Extra time for a loaded machine to detect a timeout. The specification itself allows detection
-   * to be one second late.
+   * Extra time that the tests allow for detecting a timeout, in case the machine is busy. It comes
+   * on top of the one second by which any server may be late.
    */
   private static final int GRACE_SECONDS = 3;
 
@@ -192,7 +192,8 @@ class SilentLinkTest {
       await().atMost(Followers.PATIENCE).until(() -> master.asked().contains("PING"));
       master.then(ScriptedMaster.Link::stay);
       replica.client().text("CONFIG", "SET", "repl-timeout", "1");
-      // The replica reconnects well before the original 60-second timeout.
+      // A second PING shows that the replica has timed out and reconnected. With the original
+      // timeout, that would take 60 seconds.
       awaitWithin(() -> master.asked().stream().filter("PING"::equals).count() == 2);
     }
   }

@@ -118,8 +118,9 @@ class SyncLessTest {
   }
 
   /**
-   * A sync-less replica's AOF holds the master's replication stream but not the master's dataset.
-   * Promotion must therefore recreate the AOF.
+   * With {@code repl-sync-less}, the replica skips the full sync. Its AOF therefore holds the
+   * master's new writes, but not the dataset that those writes were made on. When the replica is
+   * promoted, it must recreate its AOF.
    */
   @Test
   void writesAfterPromotionShouldSurviveARestart() {

@@ -362,7 +362,8 @@ class TlsTest {
 
       certificates.write("server", certificates.issue("renewed", 10));
       assertThat(server.client().text("CONFIG", "SET", "tls-cert-file", file)).isEqualTo("OK");
-      // The CA certificate expires first, within one day, so INFO reports that expiry.
+      // INFO reports the certificate that expires first. That is now the CA certificate, which
+      // expires within a day.
       assertThat(server.infoNumber("server", "tls_cert_expires_in_seconds")).isBetween(1L, day);
 
       certificates.write("server", certificates.issue("old", -2));
@@ -427,8 +428,8 @@ class TlsTest {
           stalled.add(socket);
           socket.getOutputStream().write(beginning);
         }
-        // A new client can still connect. Once it has its reply, the server has also read the input
-        // of the stalled clients.
+        // A new client must still be served. By the time it gets its reply, the server has also
+        // read the input of the stalled clients, so their memory can be measured.
         assertThat(ping(client)).isEqualTo("+PONG");
         assertThat((usedHeapBytes() - before) / (STALLED / beginnings.size()))
             .as("held for each that sent %d bytes", beginning.length)

@@ -77,7 +77,9 @@ final class TwinClients implements AutoCloseable {
   private final Map<String, String> differences = new LinkedHashMap<>();
 
   /**
-   * @param scripts whether to also run commands from scripts
+   * Connects to the two servers on the given ports.
+   *
+   * @param scripts whether to run some of the commands from inside Lua scripts
    */
   TwinClients(
       int ours, int theirs, CommandGrammar grammar, SplittableRandom random, boolean scripts)

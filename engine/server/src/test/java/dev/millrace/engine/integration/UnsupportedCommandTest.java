@@ -168,8 +168,9 @@ class UnsupportedCommandTest {
 
   @Test
   void l5_aPartiallyAppliedTransactionShouldDisableReadsUntilAFullSync() {
-    // XCLAIM parses its options only when the group exists. The unknown option NEW is therefore
-    // found only in the middle of the transaction.
+    // NEW is an unknown option of XCLAIM. The replica cannot detect it in advance, because XCLAIM
+    // parses its options only if the consumer group exists. The error therefore occurs in the
+    // middle of the transaction, after the SET.
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
         InProcessServer replica = InProcessServer.start()) {
       replicateUntilStuck(replica, master);

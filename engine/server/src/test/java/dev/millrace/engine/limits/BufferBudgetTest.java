@@ -8,8 +8,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BufferBudgetTest {
   @ParameterizedTest
   @CsvSource({
-    // In MB: machine memory, maxmemory, expected limit for pausing clients, expected limit for
-    // closing clients
+    // All values are in MB. The first two are the machine's memory and maxmemory. The other two are
+    // the expected totals of client buffers at which the server pauses clients and closes clients.
     "16384, 0, 512, 8192",
     "16384, 100, 64, 1024",
     "16384, 4096, 256, 4096",

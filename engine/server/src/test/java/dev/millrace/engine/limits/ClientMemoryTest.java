@@ -55,7 +55,11 @@ class ClientMemoryTest {
     return client;
   }
 
-  /** The server's heap is small, and exhausting it terminates the process. */
+  /**
+   * Subscriptions, watched keys and blocked keys are stored on the Java heap. That heap is small,
+   * and exhausting it terminates the server. A command with too many of them must therefore be
+   * rejected.
+   */
   @Test
   void l7_oneCommandShouldNotExhaustTheHeapWithClientState() {
     Object[] many = new Object[(int) (Runtime.getRuntime().maxMemory() / 16 / 100) + 10];
@@ -121,7 +125,7 @@ class ClientMemoryTest {
           large.send("SET", "k", VALUE);
         }
       } catch (UncheckedIOException closedAlready) {
-        // The server may close the connection before the last command is sent.
+        // Expected: the server may evict this client before it has sent its last command.
       }
       await().until(() -> line(server, "large").isEmpty());
 
@@ -177,7 +181,8 @@ class ClientMemoryTest {
       long most = 0;
       for (int i = 0; i < 5000 && most + 4096 <= limit; i++) {
         client.text("SET", "key:" + i, "x");
-        // INFO has a large reply, which is released before the next write.
+        // usedMemory() runs INFO, which has a large reply. The server must release that reply
+        // before the next SET, so that it causes no eviction.
         most = usedMemory(client);
       }
       assertThat(most).isGreaterThan(limit - 4096);
@@ -203,8 +208,9 @@ class ClientMemoryTest {
         }
       }
 
-      // One socket read holds 100 KB of requests, which must not count towards maxmemory. The 40 KB
-      // margin allows for a rehash that may have freed its old table since the OOM error.
+      // The server reads about 100 KB of requests at once. If those counted towards maxmemory, the
+      // OOM error would have come 100 KB too early. Allow a margin of 40 KB, because a rehash may
+      // have freed its old table since the error.
       assertThat(usedMemory(client)).isGreaterThan(limit - 40 * 1024);
     }
   }

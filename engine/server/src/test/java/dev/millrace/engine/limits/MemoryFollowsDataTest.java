@@ -101,7 +101,8 @@ class MemoryFollowsDataTest {
       }
       SlabAllocator memory = runner.memory();
       BlockMover mover = BlockMover.ofAllSlabs(memory);
-      // The first pass finishes pending rehashes, which frees blocks.
+      // Compaction finishes pending rehashes, which frees blocks. Run an extra pass first, so that
+      // the used memory stays constant during the measured pass.
       compact(runner, BlockMover.ofSparseSlabs(memory));
 
       compact(runner, mover);

@@ -43,8 +43,8 @@ class SlowClientsTest {
   private static final long REPLY_BYTES = (long) VALUE_BYTES + "$30000\r\n\r\n".length();
 
   /**
-   * The number of GETs in a pipeline. Their replies exceed the limit on unread output, and the
-   * remaining requests then fill the socket buffers.
+   * The number of GETs in a pipeline. It is so large that the unread replies exceed the server's
+   * limit, and that the requests still waiting at that point fill the socket buffers.
    */
   private static final int GETS = 5_000;
 
@@ -191,8 +191,8 @@ class SlowClientsTest {
 
   @Test
   void l7_shouldCloseClientsAboveTheTotalBufferLimit() {
-    // This maxmemory leaves no spare RAM, so the total limit on client buffers is at its minimum of
-    // 256 MB.
+    // The limit on the total size of client buffers depends on how much RAM maxmemory leaves free.
+    // Set a huge maxmemory to get the lowest possible limit, 256 MB.
     try (InProcessServer server = start("--maxmemory", "1000000gb")) {
       server.client().call("SETRANGE", "large", Integer.toString(100 << 20), "x");
       List<RespClient> readers = new ArrayList<>();

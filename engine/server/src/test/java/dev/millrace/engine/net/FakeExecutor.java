@@ -25,9 +25,12 @@ import org.jspecify.annotations.Nullable;
  * executor thread. It supports PING, ECHO, AUTH, QUIT, BIG n (replies with n bytes) and NAP (waits
  * for the {@link #nap} latch).
  *
- * <p>Three more commands suspend the client's batch until {@link #unpark}. HOLD simulates waiting
- * for the server, STALL waiting for a slow reader, and PARK waiting for an event. Other commands
- * get Redis's unknown command error.
+ * <p>Three more commands suspend the client's pipeline until the test calls {@link #unpark}. Each
+ * simulates a different reason to wait. With HOLD, the client waits for the server to finish some
+ * work. With STALL, the server waits for the client to read its replies. With PARK, the client
+ * waits for an event, as in BLPOP.
+ *
+ * <p>Any other command gets Redis's unknown command error.
  */
 final class FakeExecutor implements RequestSink, AutoCloseable {
   private record Hello(Connection connection) {}

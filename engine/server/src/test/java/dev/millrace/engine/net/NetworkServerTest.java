@@ -254,7 +254,8 @@ class NetworkServerTest {
   @EnumSource(TransportChoice.class)
   void shouldReportADisconnectWhileABatchIsSuspended(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
-      // Disconnect before and after the batch is suspended, with and without a queued command.
+      // PARK suspends the client's pipeline. Vary whether the client waits for that before it
+      // disconnects, and whether it sends another command after PARK.
       for (int i = 0; i < 20; i++) {
         RawClient client = new RawClient(server.server.port());
         client.send("PARK\r\n" + (i % 2 == 0 ? "" : PING));
@@ -328,8 +329,8 @@ class NetworkServerTest {
         FileChannel file = FileChannel.open(path)) {
       client.send("BIG 500000\r\n");
       Connection connection = onlyConnection(server);
-      // Wait for the reply to be sent, because takeSocket() waits only for output that is already
-      // queued.
+      // takeSocket() waits only for output that is already queued, so it could overtake the reply
+      // to BIG. Wait until the server has sent that reply.
       await().until(() -> server.server.traffic().bytesWritten() >= 500_000);
       Thread reader = new Thread(() -> readQuietly(client, 500_000));
       reader.start();

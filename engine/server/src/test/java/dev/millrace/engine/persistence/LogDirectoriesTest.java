@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests servers that share a {@code dir}. Only one server may own the AOF there. Sharing the
- * directory otherwise works as in Redis.
+ * Tests several servers that use the same {@code dir}. Only one of them may own the AOF in that
+ * directory. Apart from that rule, servers can share a directory as they can in Redis.
  */
 @Timeout(60)
 @Tag("server")

@@ -62,8 +62,8 @@ public final class GatedReplies {
   /**
    * Releases the replies that are ready, as the executor does after each loop iteration.
    *
-   * @param end the end offset of the replication stream; a follower treats it as the commit offset
-   *     announced by its leader
+   * @param end the end offset of the replication stream. On a follower, this method pretends that
+   *     the leader has announced everything up to this offset as committed.
    */
   public void release(long end) {
     commit.announce(end);

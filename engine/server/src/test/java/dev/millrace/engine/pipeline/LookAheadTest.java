@@ -17,8 +17,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the inputs of the look-ahead, which prefetches the data that upcoming commands will access.
- * The command tests already show that prefetching has no side effects, because {@link
+ * The executor prefetches the data that upcoming commands will access. Tests that it picks the
+ * right data to prefetch.
+ *
+ * <p>The command tests already show that prefetching has no side effects, because {@link
  * CommandRunner} prefetches before every command.
  */
 class LookAheadTest {
@@ -62,7 +64,8 @@ class LookAheadTest {
         continue;
       }
       Argument last = arguments.getLast();
-      // In ZADD, options may come before the member. Prefetching assumes that no options are given.
+      // Find the declaration of the argument that is prefetched. ZADD is a special case: it
+      // declares options before the member, but prefetching assumes that the client sends none.
       Argument named =
           command.name().equals("zadd")
               ? last.parts().get(1)
@@ -103,7 +106,8 @@ class LookAheadTest {
     for (String key : List.of("small-set", "small-hash", "small-zset")) {
       assertThat(dictUnder(key)).as(key).isZero();
     }
-    // Test one key at a time: the lookup compares only a few hash bits, so keys may collide.
+    // Keep only one key in the database at a time. The lookup for prefetching compares only a few
+    // bits of the hash, so it could otherwise find the wrong key.
     for (List<String> add :
         List.of(
             List.of("SADD", "set", "member-%d"),

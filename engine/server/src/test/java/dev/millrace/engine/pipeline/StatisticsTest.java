@@ -6,9 +6,11 @@ import org.junit.jupiter.api.Test;
 
 class StatisticsTest {
   /**
-   * As in Redis, the error code is the first word of the message. If that word is too long or is
-   * the whole message, the code is ERR. The limit matters because scripts can return any error
-   * text, and every counted code stays on the heap.
+   * The server counts error replies by error code. As in Redis, the code is the first word of the
+   * message. If that word is too long, or is the only word, the reply counts as ERR.
+   *
+   * <p>The length is limited because scripts can return any error text, and the server keeps every
+   * distinct code on the heap.
    */
   @Test
   void shouldCountMalformedErrorCodesAsErr() {

@@ -40,7 +40,8 @@ class LostThreadTest {
   }
 
   /**
-   * An OutOfMemoryError thrown by Java code, as when a thread or direct buffer cannot be allocated.
+   * An OutOfMemoryError without a stack trace. It simulates the error that the JDK throws when it
+   * cannot allocate a thread or a direct buffer.
    */
   private static class Quiet extends OutOfMemoryError {
     private static final long serialVersionUID = 1;

@@ -58,7 +58,8 @@ record Decoded(List<List<String>> commands, List<@Nullable String> wires, @Nulla
     for (int i = 0; i < request.argc(); i++) {
       texts.add(request.text(i));
     }
-    // The key hash must be consistent with the resolved command and its arguments.
+    // The decoder precomputes the hash of the command's first key, or 0 if there is no key. Check
+    // that value.
     KnownCommand command = request.command();
     int key = command == null ? 0 : command.firstKey();
     boolean hasKey = key > 0 && key < request.argc();

@@ -42,8 +42,9 @@ class CommandTrialTest {
   }
 
   /**
-   * Runs the command on the live dataset, and returns "done" if it succeeds. After an error,
-   * returns "goes on" if a replica would continue replicating, and "stops" otherwise.
+   * Runs the command on the replica's real dataset, and describes the outcome. Returns "done" if
+   * the command succeeds, "goes on" for an error that a replica tolerates, and "stops" for an error
+   * that stops replication.
    */
   private String apply(Request request) {
     Command command = ((Command) Objects.requireNonNull(request.command())).called(request);

@@ -121,7 +121,7 @@ class ListeningTest {
       client.write(ascii("PING\r\n"));
       ByteBuffer answer = ByteBuffer.allocate(7);
       while (answer.hasRemaining() && client.read(answer) >= 0) {
-        // The reply may come in pieces.
+        // Keep reading, because the reply may arrive in pieces.
       }
 
       assertThat(new String(answer.array(), StandardCharsets.US_ASCII)).isEqualTo("+PONG\r\n");

@@ -102,8 +102,8 @@ class ShutdownTest {
   void theFinalSaveShouldHoldEveryAcknowledgedWrite() {
     SimulatedServer server = SimulatedServer.start("save 900 1", "appendonly no");
     server.client().text("DEBUG", "POPULATE", "100");
-    // The final save must ignore this rate limit, or it would take hours. The per-key delay makes
-    // the save take one second.
+    // Use a per-key delay to make the final save take one second. Also set a tiny rate limit, which
+    // the final save must ignore. If it did not, it would take hours.
     server.client().text("CONFIG", "SET", "snapshot-max-rate", 1, "rdb-key-save-delay", 10_000);
     RespClient writer = server.connect();
     long acknowledged = Long.parseLong(writer.text("INCR", "n"));
@@ -305,8 +305,8 @@ class ShutdownTest {
       server.stop();
       server.restart();
       assertThat(server.client().text("GET", "k")).isEqualTo("1");
-      // This proves that the AOF's metadata (the ledger) survived, because nothing else stores the
-      // previous replication ID.
+      // Only the AOF's metadata (the ledger) stores the previous replication ID. If the server
+      // still knows that ID, the metadata has survived.
       assertThat(server.infoField("replication", "master_replid2")).isEqualTo(id);
       assertThat(server.log()).doesNotContain("ledger");
     }

@@ -46,8 +46,8 @@ public abstract class SimulatedProcess {
   protected abstract void begin();
 
   /**
-   * Called when the process is killed. Implementations simulate what other processes notice of the
-   * crash.
+   * Called when the process is killed. An implementation simulates the effects of the crash that
+   * other processes can observe.
    */
   protected abstract void ended();
 
@@ -111,8 +111,9 @@ public abstract class SimulatedProcess {
   }
 
   /**
-   * Resumes a suspended process. It then handles its queued messages and its expired timers; which
-   * come first is random.
+   * Resumes a suspended process. The process then handles the messages and timers that became due
+   * while it was suspended. It decides at random whether to handle the messages or the timers
+   * first.
    */
   public final void goOn() {
     stopped = false;
@@ -161,7 +162,7 @@ public abstract class SimulatedProcess {
     try {
       work.run();
     } catch (Killed killed) {
-      // kill() has already cleaned up; the exception only unwinds the stack.
+      // killHere() threw this only to unwind the stack. It has already cleaned up the process.
     } finally {
       around.running = before;
     }

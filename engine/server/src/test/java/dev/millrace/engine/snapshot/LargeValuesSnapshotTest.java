@@ -108,7 +108,8 @@ class LargeValuesSnapshotTest {
     }
 
     private static String value(int element, int choice) {
-      // Two of the three prefixes have the same length, to exercise in-place overwrites.
+      // The first two prefixes have the same length, so that some updates overwrite the old value
+      // in place.
       return (choice == 0 ? "value:" : choice == 1 ? "VALUE:" : "a longer value:") + element;
     }
   }

@@ -57,8 +57,8 @@ final class OldPayloads {
         hex("14" + "0f" + "0f0000000300" + "816102" + "0101" + "816202" + "ff"),
         // a hash with an expiring field
         hex("18" + "00d8c32cbb030000" + "02" + "01" + "0161" + "0162" + "00" + "0163" + "0164"),
-        // a hash with an expiring field, as a Redis release candidate wrote it; two
-        // template-encoded hashes
+        // The first payload is a hash with an expiring field, in the format of a Redis release
+        // candidate. The other two are template-encoded hashes.
         hex("16" + "01" + "81000003bb2cc3d800" + "0161" + "0162"),
         hex("1f" + "01" + "01" + "0161" + "0162"),
         hex("1d" + "01" + "01" + "0161" + "0b" + "0b0000000200" + "0701" + "0101" + "ff"));

@@ -35,7 +35,7 @@ class ScriptStateTest {
         RespClient first = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
       assertThat(other.call("EVAL", "return 1", 0)).isEqualTo(1L);
-      // Creating a Lua state needs this lock, so holding it stalls initialization.
+      // Stall the creation of the next Lua state, by holding a lock that the creation needs.
       Object library = LuaLibrary.class;
       synchronized (library) {
         assertThat(other.call("SCRIPT", "FLUSH")).isEqualTo("OK");

@@ -91,7 +91,7 @@ class ScriptsBesideRedisTest {
           Object[] command = command(line);
           String ours = both.ourReply(client, command);
           String theirs = both.theirReply(client, command);
-          // The order of libraries and functions is unspecified.
+          // Ignore the order in a FUNCTION LIST reply, because Redis does not specify it.
           boolean anyOrder = line.startsWith("!FUNCTION LIST");
           if (anyOrder ? !sorted(ours).equals(sorted(theirs)) : !ours.equals(theirs)) {
             differences.add(

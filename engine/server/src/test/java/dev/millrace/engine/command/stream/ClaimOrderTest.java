@@ -29,8 +29,11 @@ class ClaimOrderTest {
   private static final int ENTRIES = 600;
 
   /**
-   * The model of a pending entry. After XNACK, {@code millis} is 0 and {@code release} is the
-   * sequence number of that XNACK. Otherwise {@code release} is Long.MAX_VALUE.
+   * The expected state of a pending entry.
+   *
+   * @param millis the time of the last delivery, or 0 if XNACK has released the entry
+   * @param release the sequence number of the XNACK that released the entry, or Long.MAX_VALUE if
+   *     the entry is not released
    */
   private record Delivery(String consumer, long millis, long release) {}
 

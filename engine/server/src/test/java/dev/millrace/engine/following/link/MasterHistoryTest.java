@@ -43,7 +43,7 @@ class MasterHistoryTest {
     Map<String, String> fields = info(NONE, "-1");
     fields.put("log_first_byte_offset", "11");
     assertThat(MasterHistory.of(fields)).extracting(MasterHistory::heldFrom).isEqualTo(10L);
-    // This is how a stock server reports that it has no backlog.
+    // Simulate the INFO reply of a stock server that has no backlog.
     fields.remove("log_first_byte_offset");
     fields.put("repl_backlog_first_byte_offset", "0");
     assertThat(MasterHistory.of(fields))

@@ -20,7 +20,8 @@ class WakeupTest {
     assertThat(wakeup.await(0)).isFalse();
     wakeup.signal();
     wakeup.signal();
-    // Consume the park permit, as a contended lock would.
+    // The signal must survive even if other code, such as a contended lock, consumes the thread's
+    // park permit. Simulate that.
     LockSupport.parkNanos(1);
 
     assertThat(wakeup.await(FOR_EVER_MILLIS)).isTrue();

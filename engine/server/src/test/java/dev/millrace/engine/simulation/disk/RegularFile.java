@@ -115,8 +115,9 @@ final class RegularFile implements Inode {
   }
 
   /**
-   * Evicts the file's clean pages from the page cache. Returns whether that loses data, which
-   * happens if a failed fsync had marked unwritten pages clean.
+   * Evicts the file's clean pages from the page cache, and returns whether data was lost. A failed
+   * fsync can mark pages clean without writing them to disk, so evicting those pages loses their
+   * content.
    */
   boolean evict() {
     if (hasDroppedPages) {

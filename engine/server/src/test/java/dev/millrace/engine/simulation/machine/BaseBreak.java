@@ -21,8 +21,9 @@ public final class BaseBreak {
     HEADER,
     BODY,
     /**
-     * In the checksum at the end of the RDB. On a compressed link: in the EOF marker, which the
-     * replica needs before it uses the last frame.
+     * In the checksum at the end of the RDB. A compressed link breaks in the EOF marker instead.
+     * That has a similar effect, because the replica does not use the last zstd frame until the
+     * marker has arrived.
      */
     LAST_CHECKSUM
   }
@@ -112,14 +113,16 @@ public final class BaseBreak {
     }
 
     /**
-     * Handles the line with the snapshot's length, and computes how many more bytes may pass.
-     * Returns false if the connection must break now, at the end of the header.
+     * Handles the last line of the header, which gives the snapshot's length. Computes how many
+     * more bytes to deliver before breaking the connection. Returns false if the connection must
+     * break right now.
      */
     private boolean beginBase(String header) {
       enter(Stage.BASE);
       if (header.startsWith(MARKED)) {
         mark = header.substring(MARKED.length(), MARKED.length() + CHECKSUM_BYTES);
-        // The link is compressed, and the workload's values compress to about half their size.
+        // An EOF marker means that the link is compressed, so the length of the transfer is
+        // unknown. Estimate it: the workload's values compress to about half their size.
         left = place == Place.BODY ? (long) (fraction * missingBytes / 2) : Long.MAX_VALUE;
       } else {
         long span = place == Place.BODY ? missingBytes : Math.min(missingBytes, CHECKSUM_BYTES);

@@ -25,7 +25,7 @@ final class BlockingSocket extends Socket {
   private @Nullable SimulatedSocket connected;
   private long readNanos = Signal.FOREVER;
 
-  @SuppressWarnings("NullAway") // no method that needs a SocketImpl is called
+  @SuppressWarnings("NullAway") // the null SocketImpl is never used
   BlockingSocket(SimulatedNetwork network) throws SocketException {
     super((SocketImpl) null);
     this.network = network;

@@ -44,7 +44,7 @@ final class Interception extends TurboFilter implements Mappings.Observer, AutoC
       return FilterReply.DENY;
     }
     if (format == null) {
-      return FilterReply.ACCEPT; // the caller only asks whether the level is enabled
+      return FilterReply.ACCEPT; // a call such as isInfoEnabled(), with nothing to log
     }
     FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
     Throwable cause = thrown == null ? line.getThrowable() : thrown;
@@ -56,8 +56,9 @@ final class Interception extends TurboFilter implements Mappings.Observer, AutoC
   }
 
   /**
-   * Returns whether a logged exception indicates a bug rather than an I/O error. The log must be
-   * checked because the server survives some bugs and only logs them.
+   * Returns whether a logged exception indicates a bug rather than an I/O error. The server catches
+   * some unexpected exceptions and only logs them, so the simulation must look for bugs in the
+   * server log too.
    */
   private static boolean isDefect(@Nullable Throwable cause) {
     for (Throwable each = cause; each != null; each = each.getCause()) {

@@ -69,8 +69,8 @@ public final class Route {
   }
 
   /**
-   * Returns how many of the written bytes reach the peer. That is all of them, unless a {@link
-   * BaseBreak} breaks the connection.
+   * Returns how many of the given bytes the route delivers to the peer. It delivers all of them,
+   * unless a {@link BaseBreak} fault breaks the connection partway.
    */
   int passing(SimulatedSocket socket, ByteBuffer bytes) {
     return baseBreak == null ? bytes.remaining() : baseBreak.passing(socket, bytes);

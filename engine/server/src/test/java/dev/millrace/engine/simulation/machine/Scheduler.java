@@ -157,7 +157,7 @@ final class Scheduler {
   }
 
   /** Suspends the calling thread until {@link #resume} or the timeout. */
-  @SuppressWarnings("ThreadPriorityCheck") // Thread.yield() unmounts a virtual thread
+  @SuppressWarnings("ThreadPriorityCheck") // yield() returns control to the scheduler
   void suspend(long nanos) {
     Fiber fiber = current();
     long before = steps();
@@ -166,8 +166,9 @@ final class Scheduler {
     Thread.yield();
     timer.cancel();
     if (steps() == before) {
-      // The yield had no effect, because native frames (such as Lua's) pin this virtual thread to
-      // its carrier. No other thread can run, so just advance the time.
+      // The yield did not return control to the scheduler. A virtual thread cannot yield while it
+      // has native frames on its stack, for example inside a Lua script. No other thread can run
+      // meanwhile, so just advance the time.
       fiber.state = State.RUNNABLE;
       nowNanos += Math.min(nanos, DESCHEDULED_NANOS_MAX);
     }
@@ -261,8 +262,8 @@ final class Scheduler {
   }
 
   /**
-   * Returns whether the thread is blocked on a JDK-internal monitor, such as the Cleaner's. Threads
-   * outside the simulation hold such monitors, but only briefly.
+   * Returns whether the thread is blocked on a monitor inside the JDK, for example in Cleaner. A
+   * real thread outside the simulation may hold such a monitor, but it releases the monitor soon.
    */
   private static boolean isInJdk(Thread thread) {
     StackTraceElement top = thread.getStackTrace()[0];

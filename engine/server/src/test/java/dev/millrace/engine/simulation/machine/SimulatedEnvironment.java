@@ -132,7 +132,7 @@ final class SimulatedEnvironment implements Environment {
   }
 
   @Override
-  @SuppressWarnings("WaitNotInLoop") // the caller loops
+  @SuppressWarnings("WaitNotInLoop") // the caller checks its condition in a loop
   public void await(Condition condition, long nanos) throws InterruptedException {
     within(nanos, condition::await);
   }

@@ -16,7 +16,7 @@ public final class SimulatedSocket {
     OPEN,
     /** The peer has closed its end. Data already received can still be read. */
     INPUT_ENDED,
-    /** The peer has closed its end and rejected data, so writes fail. */
+    /** The peer has closed its end without reading all data sent to it. Further writes fail. */
     REFUSED,
     RESET,
     CLOSED
@@ -129,7 +129,8 @@ public final class SimulatedSocket {
       send(bytes.flip());
     }
     if (passing < taken) {
-      // The peer receives exactly the bytes written before the connection broke.
+      // An injected fault breaks the connection in the middle of this write. Drop the remaining
+      // bytes. The peer still receives all bytes before the break.
       from.position(from.position() + taken - passing);
       state = State.RESET;
       send(null);
@@ -194,8 +195,8 @@ public final class SimulatedSocket {
           to.breakOutput();
         }
       } else if (to.isBroken()) {
-        // The peer has closed its end. Make writes fail only after all data that the peer sent has
-        // arrived.
+        // The peer has closed its end, so drop the packet and make further writes fail. If data
+        // from the peer is still in flight, writes must not fail yet.
         if (to.underWay.isEmpty()) {
           breakOutput();
         }

@@ -78,7 +78,10 @@ final class VirtualThreads {
     };
   }
 
-  /** Makes a thread that is blocked on a monitor retry the monitor when it next runs. */
+  /**
+   * Wakes a thread that is blocked on a monitor. When the thread next runs, it tries again to
+   * acquire the monitor.
+   */
   static void unblock(Thread thread) {
     try {
       UNBLOCK.invoke(thread);
@@ -98,10 +101,12 @@ final class VirtualThreads {
   }
 
   /**
-   * Clears a terminated thread's references, so that its {@link World} can be garbage collected.
-   * The thread itself may stay reachable for two reasons. The JVM keeps threads that were discarded
-   * while blocked on a monitor. The off-heap memory checks also remember the thread that owns each
-   * allocator.
+   * Clears the references from a terminated thread to its {@link World}, so that the World can be
+   * garbage collected.
+   *
+   * <p>This is needed because the thread itself may stay reachable. The JVM keeps a thread that was
+   * discarded while blocked on a monitor. The off-heap memory checks also keep a reference to the
+   * thread that owns each allocator.
    */
   static void detach(Thread thread) {
     try {

@@ -42,8 +42,8 @@ final class Coverage {
     FREE_SPACE_LIMIT("loses its position at offset"),
     STALE_REPLICA("master_data_stale"),
     /**
-     * The reported data age of a replica that lags by seconds. The server logs nothing for this, so
-     * {@link AgeBounds} records it directly.
+     * The simulation has checked the data age of a replica that was seconds behind its master. No
+     * server log line shows this, so {@link AgeBounds} records it directly.
      */
     AGE_OF_OLD_DATA("no trace"),
     REPLACED_DATASET("keys that its full sync replaces"),

@@ -29,8 +29,9 @@ final class DiskAges {
   private static final long UNSYNCED_NANOS_MAX = Duration.ofMillis(1200).toNanos();
 
   /**
-   * Matches propagated commands that can only come from a client. It excludes deletions by expiry
-   * and eviction, which do not wait for the disk.
+   * Matches propagated commands that only a client can have caused. {@link #wrote} checks only
+   * these. A deletion may come from expiry or eviction instead, and those do not wait for a slow
+   * disk.
    */
   private static final Pattern OF_CLIENT =
       Pattern.compile("\\*\\d+\r\n\\$\\d+\r\n(SET|MSET|RPUSH|HSET|SADD|ZADD|XADD)\r");
@@ -71,8 +72,8 @@ final class DiskAges {
   }
 
   /**
-   * Rounds the offset down to the end of an executor loop iteration, which is never inside a
-   * command or transaction. Returns 0 if there is no such offset.
+   * Returns the highest offset up to the given one at which an executor loop iteration ended, or 0
+   * if there is none. Such an offset is never inside a command or transaction.
    */
   long roundEndUpTo(long offset) {
     return ends.reversed().values().stream().filter(end -> end <= offset).findFirst().orElse(0L);
@@ -84,12 +85,13 @@ final class DiskAges {
   }
 
   /**
-   * Checks backpressure when a write runs: all writes older than 10 ms must already be in the AOF,
-   * however slow the disk is.
+   * Called for each propagated write, to check that a slow disk makes clients wait. The server may
+   * run a client's write only if all writes older than 10 ms are already in the AOF.
    */
   void wrote(byte[] effect) {
-    // Measure from the end of the previous executor loop iteration, because this write was admitted
-    // after that point.
+    // The server decided to accept this write at some time after the previous executor loop
+    // iteration ended. Count the 10 ms back from that end rather than from now, to avoid false
+    // alarms.
     long due = endBefore(lastRoundNanos - UNWRITTEN_NANOS_MAX);
     String head = new String(effect, 0, Math.min(effect.length, 24), StandardCharsets.ISO_8859_1);
     if (due > knownWritten

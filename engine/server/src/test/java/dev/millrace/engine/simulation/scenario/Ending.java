@@ -26,8 +26,9 @@ record Ending(World world, Deployment deployment, Draw draw) {
   static final Duration BOUND = Duration.ofSeconds(30);
 
   /**
-   * Does the manual steps that the servers need to recover. Restarts any delayed replica that had
-   * an I/O error, as the docs require, and removes apply delays and memory limits.
+   * Does what an administrator must do before the servers can recover. Removes apply delays and
+   * memory limits. Also restarts each delayed replica that had an I/O error, because the docs
+   * require a restart in that case.
    */
   void assist(Operator operator) {
     for (Member member : deployment.members()) {

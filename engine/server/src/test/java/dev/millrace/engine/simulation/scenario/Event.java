@@ -15,7 +15,10 @@ enum Event {
   FAILING_DISK,
   /** The kind of {@link #FAILING_DISK} in which operations fail with EIO. */
   IO_ERRORS,
-  /** An AOF file is removed or corrupted. A corruption also records {@link #CORRUPTION}. */
+  /**
+   * The moment at which an AOF file is removed or corrupted. If the file is corrupted, {@link
+   * #CORRUPTION} is recorded as well.
+   */
   REMOVAL,
   CORRUPTION,
   /**
@@ -55,6 +58,8 @@ enum Event {
   DOWN,
   /** After a restart, the server may lack recent writes that its replicas have already received. */
   LOST_TAIL,
-  /** After a restart, the server may lack its data or its replication IDs. */
+  /**
+   * The server may have lost its data or its replication IDs. The loss shows at its next startup.
+   */
   LOST_HISTORY
 }

@@ -226,12 +226,12 @@ final class Faults {
   }
 
   /**
-   * Corrupts an AOF file. On a stopped server this simulates bit rot, and on a running server an
-   * overwrite by another program.
+   * Corrupts an AOF file. If the server is stopped, this simulates bit rot. If the server is
+   * running, it simulates another program overwriting the file.
    *
-   * <p>Bit rot on a running server is excluded, because detecting it may take hours. Overwriting a
-   * segment that may be in transfer to a replica is also excluded, because the server need not
-   * detect that.
+   * <p>Two cases are not simulated. The first is bit rot while the server runs, because the server
+   * may take hours to detect it. The second is overwriting a segment that the server may be sending
+   * to a replica, because the server does not promise to detect that.
    */
   private void corruptFile() {
     Member member = victim();
@@ -285,8 +285,9 @@ final class Faults {
   }
 
   /**
-   * Makes a replica fall out of the backlog. Stalls its link for less than the replication timeout,
-   * and meanwhile writes more than the backlog and socket buffers hold.
+   * Makes a replica lag so far that its offset is no longer in the master's backlog. Stalls the
+   * replica's link, and meanwhile writes more than the backlog and the socket buffers can hold. The
+   * stall ends before the link times out.
    */
   private void outrunReplica() {
     onLink((replica, route) -> {

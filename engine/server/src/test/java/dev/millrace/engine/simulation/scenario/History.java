@@ -6,9 +6,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the commands that a master propagated under one replication ID. The record defines the
- * expected dataset at every offset, even if the server later loses or corrupts its replication
- * stream.
+ * The simulation's own copy of the commands that a master propagated under one replication ID.
+ * Replaying the copy gives the expected dataset at any offset, even if the server has since lost or
+ * corrupted its replication stream.
  */
 final class History {
 
@@ -36,8 +36,8 @@ final class History {
   }
 
   /**
-   * Returns whether the initial dataset is known, either from a parent history or from {@link
-   * #beginsWith}.
+   * Returns whether the dataset at the start of this history is known. It is known if the history
+   * has a parent, or if {@link #beginsWith} was called.
    */
   boolean isRooted() {
     return parent != null || firstKeys != null;

@@ -59,8 +59,8 @@ record Info(Map<String, String> fields) {
   }
 
   /**
-   * Returns whether no load, full sync or rollback is in progress. Only then does the dataset match
-   * {@link #offset} and the AOF stay in place.
+   * Returns true unless a load, a full sync or a rollback is in progress. During those operations
+   * the dataset may not match {@link #offset}, and the server may replace its AOF.
    */
   boolean isSettled() {
     return is("loading", "0")

@@ -50,8 +50,8 @@ final class Member {
   private static final Duration POLL = Duration.ofMillis(50);
 
   /**
-   * The time allowed for the server to rewrite lost AOF metadata (the ledger). The server retries
-   * after 10 s.
+   * How long the server may take to rewrite its AOF metadata (the ledger) after a fault. This
+   * covers the 10 s that the server waits before a retry.
    */
   private static final Duration LEDGER_RETRY = Duration.ofSeconds(12);
 
@@ -62,8 +62,8 @@ final class Member {
   private static final Duration LEDGER_START = Duration.ofMillis(100);
 
   /**
-   * How a server process ended. POWER_CUT and WIPE may also be reported for a process that had
-   * already ended.
+   * How a server process ended. A power failure or a disk wipe also affects a server that is
+   * already down, so POWER_CUT and WIPE may follow another End of the same process.
    */
   enum End {
     CLEAN_EXIT,
@@ -112,8 +112,8 @@ final class Member {
   }
 
   /**
-   * Records the events that the current settings imply. Must be called after each change to the
-   * settings.
+   * Records the {@link Event}s that follow from the settings, such as NO_AOF for {@code appendonly
+   * no}. Must be called after each change to the settings.
    */
   void noteSettings() {
     if (settings.is("appendonly", "no")) {
@@ -224,8 +224,8 @@ final class Member {
     if (startedAfterCleanExit
         && process.exitStatus().orElse(1) != 0
         && world.nanos() - startedNanos < LEDGER_START.toNanos()) {
-      // The AOF's metadata (the ledger) may not have recorded this startup yet. Its last record
-      // would then still be the previous clean exit.
+      // The process died so early that its AOF metadata (the ledger) may still end with the
+      // previous clean exit. The next startup would then not know this run's replication ID.
       events.mark(LOST_HISTORY);
     }
     if (events.within(Duration.ofSeconds(2), HUNG_DISK, SLOW_DISK)) {
@@ -235,7 +235,7 @@ final class Member {
     if (end == End.CLEAN_EXIT
         && hadBeenReady()
         && !events.since(startedNanos, FORCED_SHUTDOWN, NO_AOF)) {
-      // Exit status 0 guarantees that the server has repaired its AOF.
+      // The server exits with status 0 only after it has repaired any damage to its AOF.
       events.end(FILE_REMOVED);
     }
     endListeners.forEach(listener -> listener.accept(end));
@@ -267,8 +267,8 @@ final class Member {
     } else if (events.since(startedNanos, FILE_REMOVED)) {
       wipe();
     } else {
-      // Startup may fail on a full disk only if the server still has to create its AOF, or to
-      // finish replacing it.
+      // A full disk excuses a failed startup in only two cases: the server had to create its AOF,
+      // or it had to finish replacing its AOF.
       boolean isNew = hasLogged("dump.rdb") || !startedWithWholeAof;
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
     }
@@ -302,8 +302,8 @@ final class Member {
 
   private void lostUnsyncedData() {
     if (startedAfterCleanExit) {
-      // The AOF's metadata (the ledger) may revert to its state at the last clean exit. That loses
-      // the replication ID used since then.
+      // The power failure may undo all changes to the AOF's metadata (the ledger) since the last
+      // clean exit. The server then forgets the replication ID that it has used since.
       events.mark(LOST_HISTORY);
     }
     events.mark(LOST_TAIL);
@@ -334,8 +334,8 @@ final class Member {
   }
 
   /**
-   * Retries a configuration command until it succeeds or the server restarts. A restart has the
-   * same effect, because the configuration file already contains the change.
+   * Retries a configuration command until it succeeds. Also stops if the server restarts, because
+   * the server then reads the same change from its configuration file.
    */
   void insist(String... command) {
     insist(() -> {}, command);

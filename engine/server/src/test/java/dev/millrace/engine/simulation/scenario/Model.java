@@ -26,8 +26,9 @@ final class Model {
   /** A deferred check that compares something observed on a server with the expected dataset. */
   interface Claim {
     /**
-     * Returns a description of the mismatch, or an empty string. {@code scratch} may be modified
-     * freely.
+     * Runs the check. Returns a description of the mismatch, or an empty string if there is none.
+     *
+     * @param scratch a spare dataset that the check may modify freely
      */
     String against(Expected expected, Reference scratch) throws IOException;
   }

@@ -128,9 +128,10 @@ final class Monitor {
   private void checkAof(Info info, long askedNanos) {
     AofFiles files = AofFiles.of(member);
     boolean hasAof = !member.events.since(askedNanos, NO_AOF, FILE_REMOVED);
-    // Skip the offset checks if the AOF may have been replaced since the INFO reply. On a replica,
-    // a full sync or rollback can do that. If a promotion interrupts the replacement, the files
-    // stay unreliable until the server has recreated its AOF.
+    // The checks below compare the offsets in INFO with the AOF files. Skip them if the files may
+    // have been replaced since the INFO reply. That is always possible on a replica, through a full
+    // sync or rollback. It is also possible on a master that was promoted during such a
+    // replacement, until that master has recreated its AOF.
     boolean isRenewing =
         member.events.since(askedNanos, RENEWAL)
             || (info.is("aof_rewrite_in_progress", "1")

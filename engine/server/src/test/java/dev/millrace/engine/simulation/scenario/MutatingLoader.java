@@ -33,8 +33,8 @@ final class MutatingLoader extends ClassLoader {
   @Override
   protected synchronized Class<?> loadClass(String name, boolean resolve)
       throws ClassNotFoundException {
-    // Do not copy ZstdLibrary. A native library can be bound to only one class loader, which must
-    // be the loader of zstd-jni.
+    // Leave ZstdLibrary to the parent class loader. The JVM binds a native library to a single
+    // class loader, and that must be the one that loaded the zstd-jni classes.
     if (!name.startsWith("dev.millrace.") || name.startsWith(ZstdLibrary.class.getName())) {
       return super.loadClass(name, resolve);
     }

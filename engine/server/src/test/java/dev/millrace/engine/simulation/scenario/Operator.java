@@ -67,8 +67,9 @@ final class Operator {
   }
 
   /**
-   * Makes a replica writable just long enough for one direct write. Skips former masters, whose
-   * remaining clients could also write meanwhile.
+   * Writes directly to a replica, and makes the replica writable only for that one write. Does
+   * nothing if the replica may be a former master, because clients that are still connected to it
+   * could write at the same moment.
    */
   private void writeLocally(Member member) {
     if (member.masterAddress() == null || member.events.since(member.startedNanos(), ROLE_CHANGE)) {
@@ -165,7 +166,8 @@ final class Operator {
     send(master, "FAILOVER", "TO", target.address(), Member.PORT, "TIMEOUT", "2000");
     Optional<Info> outcome = awaitFailover(master);
     if (outcome.isEmpty() || deployment.since(beganNanos, DOWN)) {
-      // The target may or may not have been promoted.
+      // It is unknown whether the target was promoted. Abort the failover and force the servers
+      // back into their previous roles, which may lose writes.
       send(master, "FAILOVER", "ABORT");
       witness.expectNothing();
       changeRoles(FORCED_PROMOTION);

@@ -107,8 +107,9 @@ class PlantedServerMistakesTest {
   }
 
   /**
-   * Runs one seed with the server classes from this class's own loader, which may be mutated.
-   * Returns the first line of the failure message, or an empty string on success.
+   * Runs the simulation for one seed. If a {@link MutatingLoader} has loaded this class, the
+   * simulation uses the mutated server classes. Returns the first line of the failure message, or
+   * an empty string on success.
    */
   public static final class Runner implements LongFunction<String> {
     @Override

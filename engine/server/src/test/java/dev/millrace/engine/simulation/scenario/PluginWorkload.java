@@ -3,10 +3,11 @@ package dev.millrace.engine.simulation.scenario;
 import java.util.List;
 
 /**
- * Commands that a plugin's tests add to the simulation's workload. The simulated servers load all
- * plugins on the class path.
+ * Lets the tests of a plugin add the plugin's commands to the simulation's workload. The simulated
+ * servers load all plugins on the class path.
  *
- * @param pipelines templates as in {@link Commands}; {@code $j} is a JSON array of random size
+ * @param pipelines command templates in the notation of {@link Commands}; in addition, {@code $j}
+ *     stands for a JSON array of random size
  * @param errors prefixes of the errors that a healthy server may return for these commands
  */
 public record PluginWorkload(List<String> pipelines, List<String> errors) {

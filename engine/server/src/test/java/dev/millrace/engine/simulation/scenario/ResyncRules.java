@@ -27,8 +27,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that no full sync or rollback happens without a cause. The cause must be an {@link Event}
- * that happened after the replica was last caught up.
+ * Checks that the servers do no unnecessary full sync or rollback. Each one must be explained by an
+ * {@link Event}, such as a fault, that happened after the replica was last caught up.
  */
 final class ResyncRules {
   private static final Pattern FULL =
@@ -96,7 +96,8 @@ final class ResyncRules {
       replica.events.mark(FULL_SYNC);
       fullSyncNanos.put(replica, world.nanos());
     } else if (line.contains("sync: Finished with success") && fullSyncNanos.containsKey(member)) {
-      // Treat the replica as caught up, so that the same events cannot justify another full sync.
+      // The full sync has finished, so record the replica as caught up. The events that explained
+      // this full sync then cannot explain another one.
       caughtUpNanos.merge(member, fullSyncNanos.remove(member), Math::max);
       member.events.mark(FULL_SYNC);
     } else if (line.contains("is corrupt: ") && line.contains("CRC-32C")) {
@@ -118,10 +119,11 @@ final class ResyncRules {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
           mayHaveDiverged(replica)
               || master.events.since(since, FULL_SYNC)
-              // A master forgets a replication ID under which nothing was written.
+              // The replica is at offset 0, so nothing was written under its replication ID. A
+              // master does not remember such an ID.
               || decision.group().contains(" at 0; held: ");
-      // A replica also asks for a first sync after an interrupted sync or rollback, because its
-      // dataset then matches no offset.
+      // FIRST_SYNC means that the replica has no offset to resume from. That is true of a new
+      // replica, but also of one whose full sync or rollback was interrupted.
       case "FIRST_SYNC" ->
           since == 0
               || replica.events.since(since, LOST_HISTORY)
@@ -148,7 +150,8 @@ final class ResyncRules {
                   ROLE_CHANGE,
                   LOST_TAIL,
                   LOST_HISTORY)
-              // A replica that crashes may have acknowledged more than it had written.
+              // A crashed replica may have lost data that it had acknowledged. It then asks for an
+              // older offset, which the master need not have kept.
               || replica.events.since(since, DOWN)
               // Once a full sync has begun, the master no longer retains the replica's old offset.
               || fullSyncNanos.getOrDefault(replica, -1L) > since
@@ -159,8 +162,8 @@ final class ResyncRules {
 
   private boolean mayHaveDiverged(Member replica) {
     long since = caughtUpNanos.getOrDefault(replica, 0L);
-    // A replica with local writes discards its old replication IDs when it is promoted or restarted
-    // as a master.
+    // A replica that accepted writes from clients discards its old replication IDs when it becomes
+    // a master, by promotion or by restart. The other servers then cannot resume from it.
     return (deployment.since(0, LOCAL_WRITE) && deployment.since(since, ROLE_CHANGE, DOWN))
         || deployment.since(since, FORCED_PROMOTION, LOST_HISTORY)
         || deployment.members().stream()
@@ -169,8 +172,9 @@ final class ResyncRules {
 
   private boolean isGraceOver(Member master, Member replica, long offset) {
     Sighting last = sightings.get(replica);
-    // If the master itself has received a full sync since it last listed the replica, the recorded
-    // offset belongs to a different replication stream.
+    // Accept the full sync if there is no usable record of when the replica was last online. The
+    // record is unusable if the master has since received a full sync itself, because the recorded
+    // offset then belongs to a different replication stream.
     if (last == null
         || !last.master().equals(master)
         || master.events.since(last.nanos(), FULL_SYNC)) {

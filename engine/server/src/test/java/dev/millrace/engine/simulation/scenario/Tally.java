@@ -39,8 +39,9 @@ final class Tally {
   }
 
   /**
-   * Counts the check as run if {@code excuse} is empty, and otherwise as skipped for that reason.
-   * Returns whether the check should run.
+   * Returns whether the caller should run the check, and counts the check as run or skipped.
+   *
+   * @param excuse the reason to skip the check, or an empty string to run it
    */
   boolean judges(Check check, String excuse) {
     if (excuse.isEmpty()) {

@@ -50,7 +50,10 @@ final class Watcher {
   private final DiskAges ages;
   private @Nullable LastRound last;
 
-  /** The minimum offset that the next startup must recover; -1 if there is no guarantee. */
+  /**
+   * The server must recover its data at least up to this offset when it next starts. The value is
+   * -1 if nothing is guaranteed.
+   */
   private long promisedOffset = -1;
 
   private String noPromise = "";
@@ -85,8 +88,8 @@ final class Watcher {
     if (end != Member.End.POWER_CUT
         && end != Member.End.WIPE
         && member.startedNanos() > attachedNanos) {
-      // The process failed or was killed during startup, so the offset that the next startup must
-      // recover is unchanged.
+      // The process failed or was killed before it finished starting. Keep promisedOffset, because
+      // the next startup must still recover the same data.
       return;
     }
     if (end == Member.End.WIPE) {

@@ -57,7 +57,10 @@ final class Witness {
    */
   private final Map<Threat, Long> safe = new EnumMap<>(Threat.class);
 
-  /** The acknowledged writes that the current master process must write to its AOF. */
+  /**
+   * The writes that the master has acknowledged since it last started, and that must therefore
+   * reach its AOF. Cleared whenever that guarantee ends.
+   */
   private final List<Write> logged = new ArrayList<>();
 
   private long lastNumber;
@@ -74,7 +77,10 @@ final class Witness {
     deployment.members().forEach(member -> member.onEnd(end -> ended(member, end)));
   }
 
-  /** Makes {@link #run} return after one more verified write. */
+  /**
+   * Makes {@link #run} return once one more write has succeeded and has shown that no earlier write
+   * was lost.
+   */
   void finish() {
     finishNanos = world.nanos();
   }
@@ -142,8 +148,8 @@ final class Witness {
       logged.clear();
       return;
     }
-    // Even on a slow disk, the server acknowledges a write only after all writes older than
-    // KILL_WINDOW_NANOS are in the AOF.
+    // This acknowledgement proves that all writes older than KILL_WINDOW_NANOS are in the AOF, even
+    // on a slow disk. Those writes must now survive a kill.
     raise(Threat.KILL, loggedBefore(sentNanos - KILL_WINDOW_NANOS));
     logged.add(new Write(number, world.nanos()));
     if (master.settings.is("appendfsync", "always")) {
@@ -215,8 +221,9 @@ final class Witness {
   }
 
   /**
-   * Records that writes older than {@code windowNanos} must survive the given failure. This applies
-   * only if the disk is healthy and the AOF is not being replaced.
+   * Records that the writes acknowledged more than {@code windowNanos} ago must survive the given
+   * kind of failure. Does nothing after a recent disk fault or reconfiguration, or while the AOF is
+   * being replaced.
    */
   private void raiseByAge(Member master, Threat threat, long windowNanos) {
     if (!master.events.within(
@@ -233,8 +240,8 @@ final class Witness {
   }
 
   /**
-   * Stops expecting earlier writes to survive a restart of the master. They must still be present
-   * as long as the master keeps running.
+   * Records that the writes made so far may be missing from the master's disk. A restart of the
+   * master may therefore lose them. Until such a restart, the master must still have them.
    */
   void distrustDisk() {
     if (deployment.master().events.isOngoing(DOWN)) {
