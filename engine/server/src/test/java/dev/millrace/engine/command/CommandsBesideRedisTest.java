@@ -24,7 +24,7 @@ class CommandsBesideRedisTest {
 
   @ParameterizedTest
   @ValueSource(longs = {7, 8})
-  void shouldReplyAsRedisDoesWithSlotHashing(long seed) {
+  void repliesShouldMatchRedisWhenKeysAreStoredByHashSlot(long seed) {
     CommandRunner runner = new CommandRunner(SlotHashing.KEYS, seed);
     try (SideBySide both = new SideBySide(RealRedis.start(), runner, "seed " + seed, CLIENTS)) {
       new CommandMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS);

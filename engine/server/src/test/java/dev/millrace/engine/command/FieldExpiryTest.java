@@ -121,7 +121,7 @@ class FieldExpiryTest {
   }
 
   @Test
-  void activeExpiryShouldContinueWhileManyFieldsAreExpired() {
+  void oneActiveExpiryCycleShouldDeleteThousandsOfExpiredFields() {
     try (CommandRunner runner = new CommandRunner(1)) {
       for (int i = 0; i < 2000; i++) {
         wire(runner, "HSET large f" + i + " v");

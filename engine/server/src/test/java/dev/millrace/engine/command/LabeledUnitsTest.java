@@ -32,7 +32,7 @@ class LabeledUnitsTest {
   }
 
   @Test
-  void shouldBatchSingleCommandsButNotTransactions() {
+  void singleCommandsShouldShareAMigrationLabelButTransactionsShouldNot() {
     effects.withLabel(
         MigrationLabel.IN,
         this::append,
@@ -50,7 +50,7 @@ class LabeledUnitsTest {
   }
 
   @Test
-  void shouldNeverLabelClientWritesOrLeaveAMultiOpen() {
+  void aMigrationLabelShouldCoverOnlyMigrationWritesEvenAfterAnException() {
     effects.command(0, 2).argument("DEL").argument("before");
     effects.withLabel(MigrationLabel.OUT, this::append, this::unit);
     Runnable failing =

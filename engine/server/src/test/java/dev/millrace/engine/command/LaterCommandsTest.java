@@ -273,7 +273,7 @@ class LaterCommandsTest {
     "0.3000000000000000444, 0.30000000000000004",
     "4.35, 4.35"
   })
-  void shouldWriteAScoreAsRedisDoes(String given, String text) {
+  void zscoreShouldFormatScoresAsRedisDoes(String given, String text) {
     runner.wire("ZADD", "z", given, "m");
     assertThat(run(runner, "ZSCORE z m")).isEqualTo(text);
   }

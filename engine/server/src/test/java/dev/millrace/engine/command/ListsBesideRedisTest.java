@@ -34,13 +34,13 @@ class ListsBesideRedisTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4})
   @Tag("long")
-  void shouldReplyAsRedisDoesWithTheRemainingSeeds(long seed) {
+  void additionalRandomRunsShouldMatchRedis(long seed) {
     shouldReplyAsRedisDoes(seed);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void shouldSortAsRedisDoes(long seed) {
+  void randomSortCommandsShouldMatchRedis(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, CLIENTS)) {
       new SortMix(both, new SplittableRandom(seed)).run(COMMANDS / 2);
     }

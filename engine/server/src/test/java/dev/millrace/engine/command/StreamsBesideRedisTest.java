@@ -52,7 +52,7 @@ class StreamsBesideRedisTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4})
   @Tag("long")
-  void shouldReplyAsRedisDoesWithTheRemainingSeeds(long seed) throws IOException {
+  void additionalRandomRunsShouldMatchRedis(long seed) throws IOException {
     shouldReplyAsRedisDoes(seed);
   }
 

@@ -32,7 +32,7 @@ class ConfigurationPageTest {
   }
 
   @Test
-  void shouldHaveEveryDirectiveThatConfigGetShows() throws IOException {
+  void theDocsShouldListEveryVisibleDirective() throws IOException {
     List<String> shown =
         new Config()
             .all().stream().filter(each -> !each.isHidden()).map(Directive::name).sorted().toList();

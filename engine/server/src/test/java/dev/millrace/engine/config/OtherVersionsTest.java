@@ -57,7 +57,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void shouldFallBackToTheClosestSupportedValue() throws Exception {
+  void anUnsupportedValueShouldBeReplacedByTheClosestSupportedValue() throws Exception {
     loader.load("repl-diskless-load flushdb\nmaxmemory-policy allkeys-lrm\nprimaryauth secret\n");
 
     assertThat(config.replication.replDisklessLoad.text()).isEqualTo("disabled");
@@ -76,7 +76,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void rewriteShouldNotAddSettingsImpliedByConsensusVoters(@TempDir Path directory)
+  void configRewriteShouldNotAddClusterDirectivesWhenVotersAreConfigured(@TempDir Path directory)
       throws Exception {
     Path file = Files.writeString(directory.resolve("r.conf"), "consensus-voters 127.0.0.1:1\n");
     loader.load(Files.readString(file));
@@ -89,7 +89,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void rewriteShouldKeepIgnoredDirectivesAndReplaceAliases(@TempDir Path directory)
+  void configRewriteShouldKeepIgnoredDirectivesAndReplaceAliases(@TempDir Path directory)
       throws Exception {
     Path file =
         Files.writeString(directory.resolve("r.conf"), "locale-collate \"\"\nprimaryauth old\n");

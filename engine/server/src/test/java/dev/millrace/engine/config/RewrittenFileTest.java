@@ -39,7 +39,7 @@ class RewrittenFileTest {
   }
 
   @Test
-  void shouldFailWhereNothingCanBeWritten(@TempDir Path directory) {
+  void shouldThrowIfTheDirectoryDoesNotExist(@TempDir Path directory) {
     assertThatIOException()
         .isThrownBy(() -> RewrittenFile.write(directory.resolve("missing/a.conf"), new byte[1]));
   }

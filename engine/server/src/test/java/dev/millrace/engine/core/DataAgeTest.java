@@ -86,7 +86,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theMastersWriteTimesLowerTheAgeDuringCatchUp() {
+  void theAgeDropsDuringCatchUpIfTheMasterReportsTheAgeOfAnOffset() {
     beCurrentAt(100);
     nowMillis += HOUR;
     age.connecting(ofStockMaster(9000));
@@ -98,7 +98,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aReplicaOfUnknownAgeIsStaleUntilCaughtUp() {
+  void dataOfUnknownAgeIsStaleUntilTheReplicaCatchesUp() {
     receive(100);
     assertThat(age.isStale()).isFalse();
 
@@ -136,7 +136,7 @@ class DataAgeTest {
   }
 
   @Test
-  void samplesFromAPartitionedMasterAreDiscardedAfterFailover() {
+  void afterAFailoverTheAgeIncludesTimeSpentFollowingAPartitionedMaster() {
     beCurrentAt(50);
     nowMillis += 1000;
     beCurrentAt(100);
@@ -150,7 +150,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theAgeIsUnknownAfterCatchUpIfSamplingFails() {
+  void theAgeIsUnknownAfterCatchUpIfTheMasterOffsetCannotBePolled() {
     beCurrentAt(100);
     nowMillis += HOUR;
     age.connecting(ofStockMaster(9000));
@@ -165,7 +165,7 @@ class DataAgeTest {
   }
 
   @Test
-  void stalenessRequiresProvenLagIfTheMastersAgeIsUnknown() {
+  void ifTheMasterReportsNoAgeTheReplicaIsStaleOnlyAfterLaggingTooLong() {
     receive(100);
     age.sampled(sample(new StreamPosition(ID, 200, UNKNOWN, UNKNOWN), 100));
     assertThat(age.isStale()).isFalse();
@@ -177,7 +177,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aDelayedReplicaAgesWithoutBecomingStale() {
+  void anApplyDelayIncreasesTheAgeButDoesNotMakeTheReplicaStale() {
     beCurrentAt(100);
     nowMillis += HOUR;
     age.standAt(history, 9000, 100);
@@ -284,7 +284,7 @@ class DataAgeTest {
   }
 
   @Test
-  void anOldDatasetOfUnknownAgeIsStaleDuringAFullSync() {
+  void duringAFullSyncTheOldDatasetIsStaleIfItsAgeIsUnknown() {
     receive(100);
 
     age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));

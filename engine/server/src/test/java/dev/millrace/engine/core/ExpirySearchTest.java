@@ -66,7 +66,7 @@ class ExpirySearchTest {
   }
 
   @Test
-  void l4_deletionsShouldBePropagatedBeforeASnapshotCanStart() {
+  void l4_activeExpiryShouldPropagateDeletionsBeforeASnapshotCanStart() {
     search.tick(nowMillis);
     assertThat(keysAtPropagation).isZero();
   }

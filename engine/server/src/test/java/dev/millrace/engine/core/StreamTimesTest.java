@@ -40,7 +40,7 @@ class StreamTimesTest {
   }
 
   @Test
-  void theAgeOfAWriteShouldExcludeEarlierIdleTime() {
+  void idleTimeBeforeAWriteShouldNotMakeTheWriteLookOlder() {
     times.add(100, 0);
     times.add(100, 20_000);
     times.add(100, 50_000);
@@ -53,7 +53,7 @@ class StreamTimesTest {
   }
 
   @Test
-  void outOfOrderSamplesGiveTheTightestMaximumAge() {
+  void theUpperAgeBoundShouldStayTightWhenSamplesArriveOutOfOrder() {
     SplittableRandom random = new SplittableRandom(62);
     long[] newest = new long[200];
     Arrays.fill(newest, -1);

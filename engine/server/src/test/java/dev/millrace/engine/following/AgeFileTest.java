@@ -34,7 +34,7 @@ class AgeFileTest {
   }
 
   @Test
-  void wallClockChangesAreIgnoredWithoutAReboot() throws IOException {
+  void theSavedAgeIgnoresTheWallClockUnlessTheMachineRebooted() throws IOException {
     DataAge.Saved saved = new DataAge.Saved(ID, List.of(new Mark(7, -3), new Mark(9, 12)));
     try (AgeFile file = open()) {
       assertThat(file.read()).isNull();
@@ -48,7 +48,7 @@ class AgeFileTest {
   }
 
   @Test
-  void theWallClockMeasuresTheDowntimeOfAReboot() throws IOException {
+  void afterARebootTheDowntimeIsMeasuredWithTheWallClock() throws IOException {
     long anHourAgo = System.currentTimeMillis() - TimeUnit.HOURS.toMillis(1);
     Files.writeString(directory.resolve("aof.age"), ID + " other-boot 5 " + anHourAgo + " 7 0\n");
 

@@ -50,7 +50,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void catchUpShouldSuspendTheDelayUntilResume() {
+  void catchUpShouldDisableTheDelayAndResumeShouldRestoreIt() {
     schedule.catchUp();
     assertThat(due(10_000)).isEqualTo(END);
     schedule.resume();
@@ -81,7 +81,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldRejectAStopTimeOlderThanTheAppliedData() {
+  void shouldRejectAStopTimeIfLaterWritesAreAlreadyApplied() {
     assertThat(schedule.untilTime(START + 3_500, 400, ALL_HERE)).isFalse();
     schedule.catchUp();
     assertThat(due(10_000)).as("as if nothing had been said").isEqualTo(END);

@@ -20,7 +20,7 @@ class CopyTermsTest {
   }
 
   @Test
-  void shouldFollowTheReplDisklessLoadSetting() {
+  void replDisklessLoadShouldDecideWhetherToLoadInPlace() {
     assertThat(beside(DisklessLoad.DISABLED, 0, 1)).isFalse();
     assertThat(beside(DisklessLoad.ON_EMPTY_DB, 0, 1)).isTrue();
     assertThat(beside(DisklessLoad.ON_EMPTY_DB, 1, 1)).isFalse();

@@ -94,7 +94,7 @@ class DelayTest {
   }
 
   @Test
-  void shouldToggleTheDelayOnlyWhenSafe() throws IOException {
+  void delayedApplyShouldStayOnUntilPendingCommandsAreApplied() throws IOException {
     assertThat(delay.isOutdated(false)).isFalse();
     delay.adapt(false);
     assertThat(delay.isOn()).isFalse();

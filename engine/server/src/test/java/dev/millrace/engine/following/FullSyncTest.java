@@ -63,7 +63,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void aofAndStreamShouldContinueFromTheMastersOffset() throws IOException {
+  void aFullSyncShouldRestartTheAofAndTheStreamAtTheMasterOffset() throws IOException {
     SegmentedLog log = openLog();
     hear("before");
     CompletableFuture<Void> copy = receive();

@@ -123,7 +123,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void l7_shouldWaitWhileTheAofWriterIsBehind() {
+  void l7_shouldApplyNoCommandsWhileTheAofWriterIsBehind() {
     while (parts.stream.hasRoom()) {
       parts.stream.control(StreamEvent.Kind.CONTROL, null);
     }
@@ -134,7 +134,7 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void aDelayedReplicaShouldStoreCommandsWithoutApplying() {
+  void aDelayedReplicaShouldStoreCommandsWithoutApplyingThem() {
     parts.config.persistence.appendonly.value(true);
     parts.config.replication.replApplyDelay.value(60);
     parts.position.adaptDelay();

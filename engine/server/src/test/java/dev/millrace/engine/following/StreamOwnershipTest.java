@@ -71,7 +71,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void writesBeforeReplicaofInATransactionShouldNotBePropagated() {
+  void aTransactionThatRunsReplicaofShouldNotPropagateItsEarlierWrites() {
     stream.takeOver();
     stream.handOver();
     assertThat(stream.wanted(false).nothing()).isFalse();

@@ -147,7 +147,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void aDemotedMasterShouldTrackOnlyNewSubReplicas() {
+  void aDemotedMasterShouldForgetItsOldReplicasButTrackNewOnes() {
     try (RealRedis newMaster = RealRedis.start("--repl-diskless-sync-delay", "0");
         InProcessServer server = InProcessServer.start(directory)) {
       write(server, 10);
@@ -173,7 +173,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void millraceForgetShouldPersistBeforeReplying() {
+  void theForgetCommandShouldUpdateTheReplicasFileBeforeReplying() {
     try (InProcessServer master = InProcessServer.start(directory)) {
       Path file = directory.resolve("appendonlydir.replicas");
       visit(master, "gone", 1);

@@ -116,7 +116,7 @@ class BadFilesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"BASE_DELETED", "BASE_CORRUPTED", "OPEN_SEGMENT_DELETED", "DIRECTORY_MOVED"})
-  void aShutdownShouldRepairUndetectedBadFiles(Harm how) throws IOException {
+  void aShutdownShouldDetectAndRepairMissingOrCorruptAofFiles(Harm how) throws IOException {
     try (InProcessServer master = master()) {
       master.client().text("DEBUG", "PAUSE-CRON", 1);
       String digest = master.digest();

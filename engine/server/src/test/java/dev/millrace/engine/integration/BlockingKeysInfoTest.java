@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class BlockingKeysInfoTest {
   @Test
-  void theNokeyCounterShouldCountOnlyXreadgroupKeys() {
+  void totalBlockingKeysOnNokeyShouldCountXreadgroupButNotBlpop() {
     try (InProcessServer server = InProcessServer.start("--redis-version", "8.8");
         RespClient writer = server.client();
         RespClient popper = server.connect();

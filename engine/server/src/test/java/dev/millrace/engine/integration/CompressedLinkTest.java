@@ -252,7 +252,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void l5_aPartlyAppliedCorruptFrameForcesAFullSync() throws IOException {
+  void l5_aCorruptFrameForcesAFullSyncIfPartOfItWasAlreadyApplied() throws IOException {
     byte[] command = set("a", "1").getBytes(ISO_8859_1);
     ByteArrayOutputStream open = new ByteArrayOutputStream();
     open.writeBytes(Envelope.STREAM.bytes());

@@ -42,7 +42,7 @@ class CompressedRdbTest {
   }
 
   @Test
-  void aCompressedDumpIsDecompressedForRedisReplicas() throws IOException {
+  void aCompressedRdbFileIsDecompressedForRedisReplicas() throws IOException {
     Files.write(directory.resolve("dump.rdb"), compressed);
 
     assertServedToStockRedis(InProcessServer.start(directory));
@@ -81,7 +81,7 @@ class CompressedRdbTest {
   }
 
   @Test
-  void aFlippedBitIsFound() throws IOException {
+  void startupFailsIfACompressedRdbHasAFlippedBit() throws IOException {
     byte[] flipped = compressed.clone();
     flipped[flipped.length - 100] ^= 1;
     Files.write(directory.resolve("dump.rdb"), flipped);

@@ -103,7 +103,7 @@ class DelayedReplicaTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Simulated
-  void theStopPointShouldSurviveAnImmediateCrash(boolean byTime) {
+  void applyUntilShouldRemainInEffectAfterAnImmediateCrash(boolean byTime) {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica =
         SimulatedServer.start("repl-apply-delay " + LONG, "appendfsync always");
@@ -133,7 +133,7 @@ class DelayedReplicaTest {
 
   @Test
   @Simulated
-  void aForcedShutdownShouldReportAnUnpersistedPromotion() {
+  void aForcedShutdownShouldExitWithAnErrorIfAPromotionIsNotYetOnDisk() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay " + LONG);
     master.client().text("SET", "k", "v");

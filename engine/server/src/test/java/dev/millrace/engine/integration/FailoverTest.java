@@ -122,7 +122,7 @@ class FailoverTest {
   }
 
   @Test
-  void shouldBeAMasterAgainWhenTheTargetRefuses() throws Exception {
+  void shouldRevertToMasterIfTheFailoverTargetRejectsPsync() throws Exception {
     try (InProcessServer ours = InProcessServer.start();
         RealRedis stock = RealRedis.start(DEBUG)) {
       stock.follow(ours.port());

@@ -466,7 +466,7 @@ class FullSyncTest {
   }
 
   @Test
-  void l5_aLosslessRestartFromRdbShouldAllowPartialResync(@TempDir Path second) {
+  void l5_aRestartFromRdbShouldAllowPartialResyncOnlyIfNoWriteWasLost(@TempDir Path second) {
     try (LiveServer master = LiveServer.start("--appendonly", "no", "--save", "3600 1");
         InProcessServer replica = InProcessServer.start(second, "--appendonly", "no")) {
       master.client().text("SELECT", "5");
@@ -501,7 +501,7 @@ class FullSyncTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"swapdb", "disabled"})
-  void aSmallLoadShouldNotCauseLoadingErrors(String mode) {
+  void clientsShouldGetNoLoadingErrorWhileASmallRdbLoads(String mode) {
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
               link.shakeHands();

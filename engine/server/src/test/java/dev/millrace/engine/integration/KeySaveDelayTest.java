@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("long")
 class KeySaveDelayTest {
   @Test
-  void shouldSlowSnapshotsAndFullSyncsDownButNotCommands() {
+  void theDelayShouldAffectSnapshotsAndFullSyncsButNotCommands() {
     try (InProcessServer server = InProcessServer.start("--rdb-key-save-delay", "1000")) {
       RespClient client = server.client();
       client.text("DEBUG", "POPULATE", "2000");

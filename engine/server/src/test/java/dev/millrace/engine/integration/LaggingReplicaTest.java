@@ -190,7 +190,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void aReplicaShouldSyncEvenIfTheSnapshotFails() throws IOException {
+  void aReplicaShouldSyncEvenIfTheMasterCannotCreateTheSnapshotFile() throws IOException {
     try (InProcessServer master = master()) {
       master.client().text("CONFIG", "SET", "repl-ping-replica-period", 3600);
       master.client().text("SELECT", 3);

@@ -36,19 +36,19 @@ class LaterDifferentialTest {
   private static final String[] SMALL_NODES = {"--stream-node-max-entries", "5"};
 
   @Test
-  void shouldMatchRedis8AndReplicateToRedis7() {
+  void newerCommandsShouldBehaveAsInRedis8AndReplicateToRedis7() {
     try (RealRedis oldReplica = RealRedis.start(SMALL_NODES)) {
       compare((ours, theirs) -> sendToBoth("later-commands.txt", ours, theirs), oldReplica);
     }
   }
 
   @Test
-  void shouldAgreeWithRedis8OnFieldsThatExpire() {
+  void hashFieldExpiryShouldBehaveAsInRedis8() {
     compare((ours, theirs) -> sendToBoth("later-fields.txt", ours, theirs));
   }
 
   @Test
-  void streamsShouldMatchRedis8AndReplicateToRedis7() {
+  void streamCommandsShouldBehaveAsInRedis8AndReplicateToRedis7() {
     try (RealRedis oldReplica = RealRedis.start(SMALL_NODES)) {
       compare(LaterDifferentialTest::sendStreamCommands, oldReplica);
     }

@@ -61,7 +61,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void existingCommandsShouldReportTheirNewerMetadata() {
+  void commandInfoAndDocsShouldIncludeChangesMadeAfterRedis70() {
     assertThat(run("COMMAND INFO blpop wait")).doesNotContain("noscript");
     assertThat(run("COMMAND INFO cluster|slots")).contains("loading");
     assertThat(run("COMMAND INFO scan")).contains("response_policy:special");
@@ -81,7 +81,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void cjsonShouldKeepEmptyArraysOnRequest() {
+  void cjsonShouldHaveAnOptionThatPreservesEmptyArrays() {
     String roundTrip = "return cjson.encode(cjson.decode('[[],{},[1]]'))";
     assertThat(client.text("EVAL", roundTrip, 0)).isEqualTo("[{},{},[1]]");
     assertThat(client.text("EVAL", "cjson.decode_array_with_array_mt(true) " + roundTrip, 0))
@@ -231,7 +231,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void clientsShouldBeListedAndKilledByValkeysFilters() {
+  void clientListAndClientKillShouldSupportValkeyFilters() {
     try (RespClient other = server.connect()) {
       other.call("CLIENT", "SETNAME", "worker");
       other.call("SELECT", 3);

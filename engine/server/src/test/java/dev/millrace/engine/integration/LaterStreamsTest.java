@@ -122,7 +122,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void aConsumerWithAnEmptyNameShouldNotOwnNackedEntries() {
+  void entriesReleasedByXnackShouldNotBelongToAConsumerWithAnEmptyName() {
     deliverThreeOfFour();
     run("XNACK s g FAIL IDS 1 2");
 
@@ -153,7 +153,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void aReplicatedXsetidMayGoBelowADeletedEntry() {
+  void aReplicaShouldAcceptAnXsetidBelowTheHighestDeletedId() {
     try (InProcessServer master = InProcessServer.start("--redis-version", "7.0")) {
       server.follow(master.port());
       Followers.awaitLink(server);
@@ -172,7 +172,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void changingTheIdempotencyLimitsShouldNotAbortATransaction() {
+  void xcfgsetOnAWatchedStreamShouldNotAbortTheTransaction() {
     run("XADD s 1 a 1");
     run("WATCH s");
     run("XCFGSET s IDMP-MAXSIZE 7");

@@ -132,7 +132,7 @@ class LenientMasterTest {
   }
 
   @Test
-  void shouldRejectLenientSyntaxFromClients() {
+  void clientsShouldGetAnErrorForSyntaxThatOnlyAMasterMaySend() {
     try (InProcessServer server = InProcessServer.start("--redis-version", "7.4")) {
       for (Form form : FORMS.stream().filter(each -> each.master == VALKEY_9).toList()) {
         Object[] call = words(form.writes.substring(HASH.length()), form);
@@ -144,7 +144,7 @@ class LenientMasterTest {
   @Tag("long")
   @ParameterizedTest
   @EnumSource(LaterPeers.class)
-  void l5_aReplicaShouldEqualTheRealMaster(LaterPeers peer) {
+  void l5_aReplicaShouldEndUpWithTheSameDataAsItsStockMaster(LaterPeers peer) {
     List<Form> forms = FORMS.stream().filter(form -> form.master == peer).toList();
     try (RealRedis master = peer.start("--repl-diskless-sync-delay", "0");
         InProcessServer replica = InProcessServer.start("--redis-version", "7.4")) {

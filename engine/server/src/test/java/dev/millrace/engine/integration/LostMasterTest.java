@@ -47,7 +47,7 @@ class LostMasterTest {
 
   @Test
   @Tag("long")
-  void theReplicaShouldSyncTheEmptyDatasetAsInRedis() {
+  void withoutSentinelTheReplicaShouldBecomeEmptyLikeItsMaster() {
     loseData();
 
     await().atMost(Followers.PATIENCE).until(() -> keys().equals("0"));
@@ -73,7 +73,7 @@ class LostMasterTest {
 
   @Test
   @Tag("long")
-  void theReplicaShouldSyncWhenTheWaitForSentinelTimesOut() {
+  void theReplicaShouldBecomeEmptyIfSentinelDoesNotFailOverInTime() {
     try (RespClient sentinel = RespClient.connect(replica.port())) {
       sentinel.text("MILLRACE", "GUARD", "1500");
       loseData();

@@ -97,7 +97,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void l5_aReplicaWithLocalWritesShouldNotSilentlyDiverge() throws IOException {
+  void l5_aRejoiningReplicaShouldDiscardWritesItAcceptedWhileStandalone() throws IOException {
     try (InProcessServer master = master()) {
       try (InProcessServer replica = start("replica", FOLLOWS)) {
         master.client().text("SET", "k", "v");
@@ -115,7 +115,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void publishingOnAnOldMasterShouldNotForceAFullSync() throws IOException {
+  void aFormerMasterThatRanOnlyPublishShouldRejoinWithoutAFullSync() throws IOException {
     try (RealRedis promoted = stock()) {
       try (InProcessServer master = master()) {
         master.client().text("SET", "k", "v");

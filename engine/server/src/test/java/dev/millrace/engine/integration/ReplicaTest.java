@@ -301,7 +301,7 @@ class ReplicaTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("long")
-  void shouldPartiallyResyncAfterSeveralOfflineRestarts(boolean clean) {
+  void restartsWhileTheMasterIsUnreachableShouldNotPreventAPartialResync(boolean clean) {
     try (RealRedis master = RealRedis.start(DEBUG);
         LiveServer replica = LiveServer.start("--replicaof", "127.0.0.1 " + master.port())) {
       master.client().text("SET", "before", "1");

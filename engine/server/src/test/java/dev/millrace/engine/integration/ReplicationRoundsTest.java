@@ -65,7 +65,7 @@ class ReplicationRoundsTest {
    */
   @ParameterizedTest
   @ValueSource(strings = "RRR")
-  void aRedisOnlyChainShouldNeedFullSyncs(String kinds) {
+  void aChainOfStockRedisServersShouldNeedFullSyncsAfterFaults(String kinds) {
     try (ReplicationChain chain = new ReplicationChain(kinds, DEFAULT_BACKLOG)) {
       for (int round = 1; round <= ROUNDS; round++) {
         playRound(chain, round);

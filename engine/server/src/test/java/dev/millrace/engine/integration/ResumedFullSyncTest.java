@@ -150,7 +150,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void aFullSyncResumesBetweenChainedReplicas() throws IOException {
+  void aSubReplicaResumesAnInterruptedFullSync() throws IOException {
     InProcessServer master = start("master");
     InProcessServer middle = start("middle");
     InProcessServer last = start("last");
@@ -308,7 +308,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void aFullSyncStartsOverWithARedisMaster() throws IOException {
+  void anInterruptedSyncStartsOverIfTheNewMasterIsStockRedis() throws IOException {
     InProcessServer master = start("master");
     InProcessServer replica = start("replica");
     RealRedis stock =

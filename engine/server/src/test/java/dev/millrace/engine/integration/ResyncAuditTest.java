@@ -53,7 +53,7 @@ class ResyncAuditTest {
   }
 
   @Test
-  void historyShouldListCurrentAndPreviousReplicationIds() {
+  void theHistoryCommandShouldListCurrentAndPreviousReplicationIds() {
     String before;
     long left;
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "yes")) {

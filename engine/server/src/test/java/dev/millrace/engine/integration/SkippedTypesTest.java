@@ -67,7 +67,7 @@ class SkippedTypesTest {
   }
 
   @Test
-  void anRdbWithUnsupportedTypesShouldRequireSkipping() throws IOException {
+  void anRdbWithUnsupportedTypesShouldLoadOnlyIfSkippingIsEnabled() throws IOException {
     try (RealRedis redis = source()) {
       run(redis, "SAVE");
       Files.copy(redis.directory().resolve("dump.rdb"), directory.resolve("dump.rdb"));
@@ -94,7 +94,7 @@ class SkippedTypesTest {
   }
 
   @Test
-  void aRedisAofShouldBeImportedWithoutUnsupportedTypes() {
+  void importingARedisAofShouldSkipCommandsOnUnsupportedTypes() {
     try (RealRedis redis = LaterPeers.REDIS_8.startIn(directory, "--appendonly", "yes")) {
       run(redis, DATA + ";MULTI;ARSET array 1 b;INCR kept;EXEC;RENAME ring other");
       redis.stop();
@@ -152,7 +152,7 @@ class SkippedTypesTest {
   }
 
   @Test
-  void l5_aReplicaShouldStopAtACommandMixingSkippedAndSupportedKeys() {
+  void l5_replicationShouldStopIfOneCommandUsesBothSkippedAndSupportedData() {
     try (RealRedis master = source()) {
       Object payload = dump(master, "vectors");
       List<List<Object>> mixing =

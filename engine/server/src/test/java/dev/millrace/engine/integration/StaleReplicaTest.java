@@ -153,7 +153,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void aMillraceMasterReportsDataAgeWithoutInfoPermission() {
+  void theDataAgeIsKnownEvenIfAMillraceMasterDeniesInfo() {
     try (InProcessServer master = InProcessServer.start()) {
       master.client().text("ACL", "SETUSER", "r", "on", ">p", "+ping", "+psync", "+replconf");
       try (InProcessServer replica =

@@ -61,7 +61,7 @@ class TransactionStateTest {
   }
 
   @Test
-  void shouldQueueSubcommandsNamedReset() {
+  void multiShouldQueueLatencyResetAndSlowlogReset() {
     try (Conversation talk = new Conversation(directory, 1)) {
       talk.say(0, "MULTI");
       assertThat(talk.say(0, "LATENCY", "RESET")).contains("QUEUED");

@@ -190,7 +190,7 @@ class TypesByStockClientsTest {
   }
 
   @Test
-  void lettuceShouldWorkOnStreamsAndChannels() throws Exception {
+  void lettuceShouldWorkWithStreamsAndPubSub() throws Exception {
     RedisClient client = RedisClient.create(RedisURI.create("127.0.0.1", server.port()));
     try (StatefulRedisConnection<String, String> connection = client.connect();
         StatefulRedisPubSubConnection<String, String> listening = client.connectPubSub()) {

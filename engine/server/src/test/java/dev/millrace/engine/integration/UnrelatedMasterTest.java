@@ -137,7 +137,7 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void theFullSyncWaitsIfTheBackupFails() throws IOException {
+  void theReplicaRefusesTheFullSyncIfItCannotBackUpItsDataset() throws IOException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--appendonly", "yes", "--save", "")) {
       replica.client().text("SET", "ours", 1);
@@ -155,7 +155,7 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void aSentinelMonitoredReplicaWaitsForAFailover() {
+  void underSentinelTheReplicaKeepsItsDataAndWaitsForAFailover() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start()) {
       master.client().text("SET", "ours", 1);

@@ -188,7 +188,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_anInconsistentRdbShouldNotAllowPartialResync() {
+  void l5_anRdbWithAHalfAppliedTransactionShouldNotAllowPartialResync() {
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
         InProcessServer replica = InProcessServer.start("--appendonly", "no")) {
       replicateUntilStuck(replica, master);
@@ -273,7 +273,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void shouldLoadOlderMillraceAofsWithUnsupportedCommands() throws IOException {
+  void startupShouldSkipUnsupportedCommandsInAnAofWrittenByMillrace() throws IOException {
     try (InProcessServer server = InProcessServer.start(directory)) {
       server.client().call("SET", "k", "old");
       server.stop();

@@ -39,7 +39,7 @@ class WaitForDisksTest {
 
   @Test
   @Tag("long")
-  void shouldNotCountReplicasWithoutAnAofOrFsyncAcknowledgements() {
+  void waitaofShouldCountOnlyReplicasThatAcknowledgeFsyncs() {
     try (InProcessServer master = InProcessServer.start("--appendonly", "yes");
         LiveServer forgetful = startReplica(master, "--appendonly", "no");
         RealRedis stock = Followers.stock(master.port(), "--appendonly", "yes")) {

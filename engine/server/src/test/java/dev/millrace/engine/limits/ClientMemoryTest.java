@@ -190,7 +190,7 @@ class ClientMemoryTest {
   }
 
   @Test
-  void requestsBeingExecutedShouldNotCauseOomErrors() {
+  void thePipelineBeingExecutedShouldNotCountTowardsMaxmemory() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       long limit = usedMemory(client) + 300 * 1024;

@@ -58,7 +58,7 @@ class CompactionModelTest {
   @Tag("long")
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-  void compactionShouldNotChangeResultsWithMoreSeeds(long seed) throws Exception {
+  void additionalRandomRunsShouldBeUnaffectedByCompaction(long seed) throws Exception {
     compactionShouldNotChangeRepliesOrSnapshots(seed);
   }
 

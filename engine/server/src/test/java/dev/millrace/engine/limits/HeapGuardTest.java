@@ -37,7 +37,7 @@ class HeapGuardTest {
           });
 
   @Test
-  void shouldCollectGarbageBeforeRejectingAnything() {
+  void aHeapFullOfGarbageShouldTriggerAGcInsteadOfRejections() {
     garbage = 900;
     guard.tick(nowMillis);
     assertThat(collections).isOne();

@@ -131,7 +131,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void aPubSubMessageShouldNotDisconnectAClientUnderBackpressure() {
+  void publishShouldNotDisconnectASubscriberThrottledForUnreadReplies() {
     try (InProcessServer server = start("--client-output-buffer-limit", "pubsub 0 0 0")) {
       RespClient subscriber = server.connect();
       subscriber.call("HELLO", "3");
@@ -238,7 +238,7 @@ class SlowClientsTest {
 
   @Test
   @Tag("long")
-  void theTimeoutShouldCloseStalledButNotSlowReaders() throws Exception {
+  void theIdleTimeoutShouldCloseAStalledReaderButKeepASlowReader() throws Exception {
     try (InProcessServer server = start("--timeout", "2")) {
       server.connect().sendRaw(gets(GETS));
       RespClient slow = server.client();

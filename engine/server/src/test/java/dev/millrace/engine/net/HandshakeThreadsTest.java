@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class HandshakeThreadsTest {
   @Test
-  void shouldPrioritizeStartedHandshakesAndThenTheNewest() {
+  void handshakesInProgressShouldRunFirstAndTheOthersInLifoOrder() {
     HandshakeThreads threads = new HandshakeThreads(1);
     Semaphore busy = new Semaphore(0);
     List<String> done = new CopyOnWriteArrayList<>();
@@ -62,7 +62,7 @@ class HandshakeThreadsTest {
   }
 
   @Test
-  void theTimeoutShouldCountOnlyWaitingForThePeer() {
+  void onlyTimeSpentWaitingForThePeerShouldCountTowardsTheTimeout() {
     PeerClock clock = new PeerClock(-10);
     clock.stop(-7);
     assertThat(clock.waitedNanos(1000)).isEqualTo(3);

@@ -473,7 +473,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_aHalfClosedClientWithUnreadRepliesShouldRemainClosable(TransportChoice transport)
+  void l7_theServerShouldBeAbleToCloseAHalfClosedClientThatDoesNotRead(TransportChoice transport)
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {

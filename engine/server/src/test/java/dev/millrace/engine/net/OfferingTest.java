@@ -83,7 +83,7 @@ class OfferingTest {
   }
 
   @Test
-  void lightLoadShouldWakeTheExecutorOnTheEventLoopsCore() {
+  void underLightLoadTheExecutorShouldRunOnTheSameCoreAsTheEventLoop() {
     serve(REQUESTS, RARELY);
 
     assertThat(loans).isEqualTo(REQUESTS);
@@ -130,7 +130,7 @@ class OfferingTest {
   }
 
   @Test
-  void coreSharingShouldBackOffDuringCpuContention() {
+  void underCpuContentionTheExecutorShouldTemporarilyRunOnAnotherCore() {
     long start = now;
     loanNanos = 3000 * MICROS;
     serve(REQUESTS, RARELY);
@@ -144,7 +144,7 @@ class OfferingTest {
   }
 
   @Test
-  void oneSlowCommandShouldNotDisableCoreSharing() {
+  void oneSlowCommandShouldNotMoveTheExecutorToAnotherCore() {
     loanNanos = TimeUnit.SECONDS.toNanos(5);
     serve(1, RARELY);
     loanNanos = QUICK_LOAN;

@@ -116,7 +116,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void aHalfClosedClientShouldStayConnectedWhileWaitingForTheServer() throws Exception {
+  void aHalfClosedClientShouldStayConnectedWhileTheServerDelaysItsCommand() throws Exception {
     begin("HOLD");
     client.send("PING\r\n").socket.shutdownOutput();
     until(connection.intake()::dependsOnWait);
@@ -139,7 +139,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void l7_theQueryBufferLimitShouldOnlyThrottleASlowReader() throws Exception {
+  void l7_aSlowReaderAtTheQueryBufferLimitShouldBeThrottledInsteadOfClosed() throws Exception {
     server.limits.queryBufferBytes(LIMIT_BYTES);
     begin("STALL");
     FutureTask<RawClient> sending = new FutureTask<>(() -> client.send("PING\r\n".repeat(500_000)));

@@ -125,7 +125,7 @@ class ServerPartTest {
 
   @Test
   @Tag("long")
-  void theExecutorShouldExitBetweenPluginStopAndClose() {
+  void aPluginShouldBeStoppedBeforeTheExecutorExitsAndClosedAfterwards() {
     Ending plugin = new Ending();
     InProcessServer.start(directory, new ServerParts(List.of(plugin))).close();
     assertThat(plugin.seen)
@@ -133,7 +133,7 @@ class ServerPartTest {
   }
 
   @Test
-  void stopShouldEndPluginJobsButNotServerJobs() throws IOException {
+  void stoppingThePluginsShouldEndOnlyTheirOwnPeriodicJobs() throws IOException {
     List<String> ran = new ArrayList<>();
     ServerPart plugin =
         new ServerPart() {

@@ -131,7 +131,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void writesAfterAMidSyncPromotionShouldWaitForANewAof() {
+  void aReplicaPromotedDuringAFullSyncShouldDelayWritesUntilItHasANewAof() {
     SimulatedServer master = SimulatedServer.start();
     master.client().text("SET", "large", "v".repeat(100_000));
     SimulatedServer replica = SimulatedServer.start("appendfsync always");
@@ -200,7 +200,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aWriteToAnExpiredRdbKeyShouldSurviveARestart() {
+  void aKeyRecreatedAfterExpiringInTheRdbShouldSurviveARestart() {
     SimulatedServer server = SimulatedServer.start("appendonly no");
     server.client().text("SET", "counter", 41, "PX", 1000);
     server.client().text("SAVE");

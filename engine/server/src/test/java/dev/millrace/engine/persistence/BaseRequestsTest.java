@@ -80,7 +80,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void noAofShouldStartOnceTheServerStops() {
+  void shouldNotCreateAnAofOnceTheServerIsStopping() {
     requests.close();
     requests.add(Cause.APPENDONLY);
     requests.startForReplicas();
@@ -90,7 +90,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void enablingAppendonlyShouldReplaceTheReplicationOnlyAof() {
+  void enablingAppendonlyShouldReplaceAnAofThatOnlyServesReplicas() {
     requests.startForReplicas();
     settle();
     assertThat(forReplicas()).isNotEmptyDirectory();
@@ -160,7 +160,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void aReplicationOnlyAofShouldMoveToMemoryOnDiskFailure() throws IOException {
+  void anAofThatOnlyServesReplicasShouldMoveToMemoryIfTheDiskFails() throws IOException {
     requests.startForReplicas();
     settle();
     failJournal(forReplicas());
@@ -188,7 +188,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void l5_writesAfterPromotionShouldNotEnterAMismatchedAof() throws IOException {
+  void l5_aPromotedReplicaShouldNotAppendToAnAofThatDiffersFromItsDataset() throws IOException {
     on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
     on.say("followed");
     parts.condition.promoted(requests.promoted());

@@ -48,7 +48,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void l2_theNewAofShouldContainWritesMadeDuringTheSwitch() throws IOException {
+  void l2_aNewAofShouldContainTheWritesMadeWhileItWasBeingCreated() throws IOException {
     on.say("unheard");
     Change first = on.start(Purpose.REPLICAS);
     on.say("meanwhile");
@@ -82,7 +82,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void segmentsShouldNotRollDuringAnAofSwitch() throws IOException {
+  void segmentsShouldNotRollWhileANewAofIsBeingCreated() throws IOException {
     Change change = on.start(Purpose.REPLICAS);
     assertThat(on.keeper.state().isChanging()).isTrue();
     assertThat(on.keeper.segmentBytes()).isZero();
@@ -137,7 +137,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void anAofOnAFullDiskShouldBeReplaceable() throws IOException {
+  void aNewAofShouldBeAbleToReplaceAnAofStalledByAFullDisk() throws IOException {
     Path place = directory.resolve("appendonlydir-replicas");
     Change first = on.start(Purpose.RESTART);
     on.complete(
@@ -218,7 +218,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void l5_replicationIdChangesDuringASwitchShouldReachTheNewAof() throws IOException {
+  void l5_aNewAofShouldRecordAReplicationIdThatChangedDuringItsCreation() throws IOException {
     Change change = on.start(Purpose.REPLICAS);
     ReplicationHistory promoted =
         StreamOnDisk.HISTORY.adopt(ReplicationId.random(new SplittableRandom(2)), 0);

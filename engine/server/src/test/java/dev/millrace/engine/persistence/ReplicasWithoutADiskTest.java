@@ -53,7 +53,7 @@ class ReplicasWithoutADiskTest {
   }
 
   @Test
-  void shouldServeReplicasAfterTheReplicaOnlyAofIsDeleted() throws IOException {
+  void replicasShouldStillSyncAfterTheAofKeptForThemIsDeleted() throws IOException {
     try (InProcessServer server = cache(directory)) {
       expectServed(server, "one");
       await()

@@ -313,7 +313,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void flushallShouldNotSaveWithAofEnabledOrWithoutSavePoints() throws ConfigException {
+  void flushallShouldSaveOnlyIfTheAofIsOffAndSavePointsAreSet() throws ConfigException {
     set("appendonly", "yes");
     assertThat(persistence.flushingAll()).isNull();
     nextRound();

@@ -154,7 +154,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void theWriteBeforeReplyOptionShouldDelayWriteReplies() throws IOException {
+  void aofWriteBeforeReplyShouldHoldAReplyUntilTheWriteIsInTheAof() throws IOException {
     InProcessServer server = start("--aof-write-before-reply", "yes");
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());

@@ -11,7 +11,7 @@ class StreamAgeTest {
   private static final long GRAIN = 10;
 
   @Test
-  void shouldOverestimateTheAgeByAtMostTheGranularity() {
+  void theAgeOfAnOffsetShouldBeAtMostOneSamplingIntervalTooHigh() {
     SplittableRandom random = new SplittableRandom(1);
     StreamAge age = new StreamAge(GRAIN, 1024);
     List<Long> appendedAt = new ArrayList<>();
@@ -35,7 +35,7 @@ class StreamAgeTest {
   }
 
   @Test
-  void l7_shouldOverestimateTheAgeWhenTheSampleBufferIsFull() {
+  void l7_theAgeOfAnOffsetShouldBeOverestimatedWhenTheSampleBufferIsFull() {
     StreamAge age = new StreamAge(GRAIN, 2);
     for (int i = 1; i <= 5; i++) {
       age.appended(i, i * 100L);

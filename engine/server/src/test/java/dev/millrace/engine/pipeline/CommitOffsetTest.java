@@ -45,7 +45,7 @@ class CommitOffsetTest {
   }
 
   @Test
-  void aLeaderWithoutLeasesShouldAcknowledgeNothing() {
+  void aLeaderShouldStopAcknowledgingWritesWhenItsLeasesExpire() {
     commit.synchronizeBy(node);
     commit.announce(40);
     node.leads = true;

@@ -56,7 +56,7 @@ class LookAheadTest {
   }
 
   @Test
-  void shouldHashTheFieldOrMemberArgumentOfEachCommand() {
+  void theDecoderShouldPrecomputeTheHashOfTheFieldOrMemberArgument() {
     List<String> found = new ArrayList<>();
     for (Command command : runner.table().all()) {
       List<Argument> arguments = command.arguments();

@@ -100,7 +100,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l4_shouldRollTheRecoveredSegmentAfterARestart() {
+  void l4_rollingRightAfterARestartShouldStartANewSegment() {
     ring.addConsumer("test", (event, sequence, endOfBatch) -> recordRoll(event));
     ring.start();
     append(0, INCR);

@@ -38,7 +38,7 @@ class OomScoreTest {
   }
 
   @Test
-  void shouldAdjustTheScoreByRoleUntilDisabled() throws Exception {
+  void theScoreShouldDependOnTheRoleWhileOomScoreAdjIsEnabled() throws Exception {
     config.server.oomScoreAdj.value(OomScoreAdj.YES);
     score.apply();
     assertThat(file).hasContent("32");

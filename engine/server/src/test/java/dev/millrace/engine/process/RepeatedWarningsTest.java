@@ -18,7 +18,7 @@ class RepeatedWarningsTest {
   }
 
   @Test
-  void shouldRateLimitOnlyLibraryWarningsToOncePerMinute() {
+  void aRepeatedWarningFromALibraryShouldBeLoggedOncePerMinute() {
     assertThat(isLogged("library.A", Level.WARN, "down")).isTrue();
     assertThat(isLogged("library.A", Level.WARN, "down")).isFalse();
     assertThat(isLogged("library.A", Level.WARN, "slow")).isTrue();

@@ -90,7 +90,7 @@ class SupervisionTest {
   }
 
   @Test
-  void shouldReportReplicaSyncOverAnAbstractSocket() {
+  void shouldUseAnAbstractSocketToTellSystemdThatTheReplicaHasSynced() {
     String name = "@millrace-" + ProcessHandle.current().pid();
     AtomicBoolean linked = new AtomicBoolean();
     try (Listener systemd = new Listener(name)) {

@@ -217,7 +217,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void anIdleBufferShouldReportOnlyResidentMemory() {
+  void anIdleBufferShouldCountOnlyTouchedPagesAsUsedMemory() {
     try (RequestBuffer in = new RequestBuffer()) {
       assertThat(in.restingBytes()).isZero();
       RequestDecoder decoder = decoder();
@@ -275,7 +275,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void shouldCopyMultibulkInlineAndSyntheticCommands() {
+  void aBufferShouldStoreCopiesOfMultibulkInlineAndGeneratedCommands() {
     RequestDecoder decoder = decoder();
     Request request = new Request();
     try (RequestBuffer in = new RequestBuffer();

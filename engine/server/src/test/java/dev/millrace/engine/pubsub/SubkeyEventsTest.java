@@ -102,7 +102,7 @@ class SubkeyEventsTest {
   }
 
   @Test
-  void hgetexWithAPastExpiryShouldReturnAFieldOnlyOnce() {
+  void hgetexWithAPastExpiryShouldReturnNilForARepeatedField() {
     writer.call("HSET", "h", "f", "v");
 
     assertThat(RespClient.render(writer.call("HGETEX", "h", "PXAT", 1, "FIELDS", 2, "f", "f")))

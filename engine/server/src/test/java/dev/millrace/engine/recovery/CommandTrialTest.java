@@ -128,7 +128,7 @@ class CommandTrialTest {
     "XADD k 5-0 f v, XGROUP SETID k missing 0, goes on",
     "SET k 1, MOVE k 99, stops"
   })
-  void l5_argumentErrorsButNotDataErrorsShouldStopReplication(
+  void l5_aFailedCommandShouldStopReplicationOnlyIfItsArgumentsAreInvalid(
       String before, String write, String outcome) {
     assertThat(judge(before, this::apply)).isEqualTo("done");
     assertThat(judge(write, this::apply)).isEqualTo(outcome);
@@ -136,7 +136,7 @@ class CommandTrialTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"BITFIELD k SET u8 4000000000 1 FUTURE", "XCLAIM s g c 0 1-1 FUTURE"})
-  void aDryRunCannotDetectEveryUnknownOption(String line) {
+  void someUnknownOptionsCannotBeDetectedBeforeTheCommandIsApplied(String line) {
     assertThat(unsupported(line)).isNull();
   }
 }

@@ -15,7 +15,7 @@ class LagTest {
   }
 
   @Test
-  void shouldEstimateTimeToTheLimitOnlyForGrowingLag() {
+  void shouldPredictWhenTheLagLimitIsReachedOnlyIfTheLagIsGrowing() {
     assertThat(lag(200, 5, 10).leftSeconds()).isEqualTo(80);
     assertThat(lag(200, 5, 0).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
     assertThat(lag(14, 10, 1.4).leftSeconds()).as("PINGs alone").isEqualTo(Outlook.UNLIMITED);

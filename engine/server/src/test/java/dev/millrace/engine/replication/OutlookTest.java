@@ -69,14 +69,14 @@ class OutlookTest {
   }
 
   @Test
-  void theAtRiskStateShouldHaveHysteresis() {
+  void aReplicaShouldStayAtRiskUntilItsLagIsWellBelowTheThreshold() {
     assertThat(missing(3_000).stateAfter(State.RESUMABLE)).isEqualTo(State.RESUMABLE);
     assertThat(missing(3_000).stateAfter(State.AT_RISK)).isEqualTo(State.AT_RISK);
     assertThat(missing(1_000).stateAfter(State.AT_RISK)).isEqualTo(State.RESUMABLE);
   }
 
   @Test
-  void shouldReportTheMostRestrictiveSetting() {
+  void shouldNameTheSettingThatWillForceAFullSyncFirst() {
     assertThat(at(9_000, new Headroom(7_000, 8_000, SIZE, 15_000, 60_000)))
         .isEqualTo(new Outlook(Rule.IN_LOG, 1_000, 7_000, 15, 0.25, "aof-retention-time"));
     gapPercent = 200;
@@ -86,7 +86,7 @@ class OutlookTest {
   }
 
   @Test
-  void anOffsetInTheBacklogShouldStayResumableDespiteAofLimits() {
+  void aofRetentionLimitsShouldNotPreventAResyncFromTheBacklog() {
     assertThat(at(9_980, null))
         .isEqualTo(new Outlook(Rule.IN_BACKLOG, 20, 80, 8, 0.8, "repl-backlog-size"));
     assertThat(at(9_980, new Headroom(0, 0, SIZE, 0, 1_000)))
@@ -94,7 +94,7 @@ class OutlookTest {
   }
 
   @Test
-  void aReplicaPastTheDivergencePointShouldBeReportedAsLost() {
+  void aReplicaPastTheDivergencePointShouldBeReportedAsUnableToResume() {
     history = history.fork(ReplicationId.random(RANDOM), 9_000);
     assertThat(missing(1_000).state()).isEqualTo(State.RESUMABLE);
     assertThat(missing(999).state()).isEqualTo(State.LOST);

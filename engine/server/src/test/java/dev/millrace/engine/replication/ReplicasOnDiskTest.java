@@ -77,7 +77,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   }
 
   @Test
-  void shouldPersistDisconnectsImmediatelyAndOffsetsOncePerSecond() {
+  void shouldSaveImmediatelyOnDisconnectAndOtherwiseOncePerSecond() {
     disk.update(true, List.of(), at(10));
     assertThat(file()).as("the executor writes nothing").doesNotExist();
     assertThat(found()).containsExactly(at(10).getFirst().afterCrash(50_000));

@@ -81,7 +81,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldNotListToolsOrUnsyncedReplicasAsAbsent() {
+  void onlySyncedReplicasWithAListeningPortShouldBeListedAsAbsent() {
     leaves(syncs("a", 1, 10));
     leaves(resumes("tool", 0, 10));
     leaves(sendsPsync("b", 1, null, -1));
@@ -129,7 +129,7 @@ class ReplicasTest {
   }
 
   @Test
-  void l7_aFullAbsentListDropsUnresumableReplicasFirst() {
+  void l7_whenTheListIsFullReplicasThatCannotResumeAreDroppedFirst() {
     for (int port = 1; port <= AbsentReplicas.ENTRIES_MAX; port++) {
       nowMillis++;
       leaves(syncs("a", port, 10));
@@ -165,7 +165,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aRestartedGracePeriodShouldLastTheFullDuration() {
+  void aRestartedRetentionGracePeriodShouldLastItsFullDurationAgain() {
     leaves(syncs("a", 1, 20));
     replicas.absent().restartGraces(60_000);
     replicas.absent().endGraces(69_999, 10_000);

@@ -83,7 +83,7 @@ class StaleReplicaRulesTest {
   }
 
   @Test
-  void aForcedFailoverRejectsAnUnwritableReplica() {
+  void evenAForcedFailoverRejectsATargetThatCannotAcceptWrites() {
     Replica full = attach(0);
     full.writable(false);
 

@@ -247,7 +247,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldSaveOnDemandWithoutSavePoints() {
+  void shutdownSaveShouldSaveEvenWithoutSavePoints() {
     shutdown(new Shutdown(true, false, false));
     assertThat(savesStarted).isOne();
     assertThat(ends).isZero();
@@ -291,7 +291,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldNotSaveAgainWhenAFullSyncHasEmptiedTheDataset() throws ConfigException {
+  void shouldNotRetryTheFinalSaveIfAFullSyncHasEmptiedTheDataset() throws ConfigException {
     set("save", "900 1");
     shutdown(Shutdown.DEFAULT);
     loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);

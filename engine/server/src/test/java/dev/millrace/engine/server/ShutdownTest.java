@@ -122,7 +122,7 @@ class ShutdownTest {
 
   @Test
   @Simulated
-  void aStoppingReplicaShouldNotAcknowledgeWritesOrBePromoted() {
+  void duringShutdownAReplicaShouldNeitherAcknowledgeWritesNorBePromoted() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start(master.replicaOf());
     master.client().text("SET", "k", "1");

@@ -30,7 +30,7 @@ class Crc64Test {
   }
 
   @Test
-  void shouldChecksumOffHeapDataInTwoParts() {
+  void splittingOffHeapDataAtAnyPositionShouldGiveTheSameChecksum() {
     byte[] bytes = Bytes.noise(new java.util.SplittableRandom(66), 4200);
     long whole = bitwise(bytes, 0, bytes.length);
     try (Bytes memory = Bytes.of(bytes)) {

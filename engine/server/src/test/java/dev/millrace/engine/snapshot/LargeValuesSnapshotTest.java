@@ -176,7 +176,7 @@ class LargeValuesSnapshotTest {
   }
 
   @Test
-  void shouldLeaveNothingBehindWhenCancelled() throws Exception {
+  void aCancelledSnapshotShouldLeaveNoFiles() throws Exception {
     SplittableRandom random = new SplittableRandom(7);
     try (CommandRunner live = new CommandRunner(1)) {
       fill(random, live);

@@ -70,7 +70,7 @@ class WaitingForMembersTest {
   }
 
   @Test
-  void shouldNotBlockInATransactionOrWhenAKeyExists() {
+  void popsShouldNotBlockInATransactionOrWhenOneOfTheirKeysExists() {
     talk.play(
         """
         0 MULTI

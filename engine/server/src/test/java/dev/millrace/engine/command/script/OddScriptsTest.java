@@ -146,7 +146,7 @@ class OddScriptsTest {
   }
 
   @Test
-  void shouldCompileOrRefuseAnyBytesAsRedisDoes() {
+  void evalShouldMatchRedisOnScriptsThatContainUnusualBytes() {
     SplittableRandom random = new SplittableRandom(SEED);
     List<String> differences = new ArrayList<>();
     try (SideBySide both = new SideBySide("seed " + SEED, SEED, 1)) {

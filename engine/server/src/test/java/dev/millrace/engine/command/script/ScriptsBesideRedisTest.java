@@ -118,7 +118,7 @@ class ScriptsBesideRedisTest {
   }
 
   @Test
-  void shouldAnswerFunctionsAsRedisDoes() throws Exception {
+  void functionCommandsShouldReplyAsInRedis() throws Exception {
     compare("functions.txt");
   }
 

@@ -140,7 +140,7 @@ class TransactionCommandsTest {
   }
 
   @Test
-  void shouldContinueAfterACommandFails() {
+  void execShouldRunTheRemainingCommandsAfterOneFails() {
     watcher.wire("MULTI");
     watcher.wire("SET", "a", "x");
     watcher.wire("INCR", "a");

@@ -15,7 +15,7 @@ class LinkHistoryTest {
   }
 
   @Test
-  void disconnectTimeShouldExcludeTheInitialConnect() {
+  void timeBeforeTheFirstConnectionShouldNotCountAsDisconnectTime() {
     history.attempted();
     history.up(5_000);
     history.lost(10_000);

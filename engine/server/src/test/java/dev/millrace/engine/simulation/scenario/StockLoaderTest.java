@@ -106,21 +106,21 @@ class StockLoaderTest {
   }
 
   @Test
-  void shouldLoadACrashedReplicasAofForDatabaseZero() throws IOException {
+  void afterAReplicaCrashTheAofShouldLoadIfDatabaseZeroWasSelected() throws IOException {
     leave(0, SimulatedServer::kill);
 
     assertThat(bothLoad()).isEqualTo(millracesDigest);
   }
 
   @Test
-  void shouldRefuseACrashedReplicasAofForOtherDatabases() throws IOException {
+  void afterAReplicaCrashTheAofShouldBeRefusedIfANonZeroDatabaseWasSelected() throws IOException {
     leave(3, SimulatedServer::kill);
 
     bothRefuse();
   }
 
   @Test
-  void redisWouldLoadWrongDataWithoutTheManifestGuard() throws IOException {
+  void redisWouldLoadWrongDataIfTheManifestDidNotMakeItRefuseTheAof() throws IOException {
     leave(3, SimulatedServer::kill);
     String manifest = new String(files.get(StockLoader.MANIFEST), StandardCharsets.US_ASCII);
     files.put(
