@@ -14,8 +14,8 @@ class EmptyLogTest {
     older.writer.finish(0);
     MemoryLedger ledger = older.ledger.reopened();
     ReplicationId former = LogFixture.open(older.store, ledger, LogFixture.OPTIONS).history().id();
-    // Simulate a crash after startup replaced the old AOF with an empty one, but before the ledger
-    // was updated.
+    // Simulate a crash during startup. The old AOF has already been replaced by an empty one, but
+    // the ledger still holds the old replication ID.
     MemoryStore store = new MemoryStore();
     store.put(new SegmentName(0).fileName(), new byte[0]);
 

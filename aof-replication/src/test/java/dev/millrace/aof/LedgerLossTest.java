@@ -94,7 +94,8 @@ class LedgerLossTest {
   }
 
   /**
-   * Waits until the ledger thread is idle, so that its repair cannot race with the file removal.
+   * Waits until the ledger thread has written its last record. Otherwise that thread could start to
+   * repair the ledger while the test is still deleting its files.
    */
   private void awaitLastRecord(SegmentedLog log) {
     long segment = log.segments().getLast().name().startOffset();

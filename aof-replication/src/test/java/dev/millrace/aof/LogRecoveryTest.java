@@ -109,7 +109,7 @@ class LogRecoveryTest {
     MemoryStore store = fixture.store.copy();
     LogFixture next = new LogFixture(store, fixture.ledger.reopened(), LogFixture.OPTIONS);
     next.write(stream.next());
-    // The second run's ledger records are lost; only the first run's remain.
+    // Reopen with the ledger from before the restart, as if all later records had been lost.
     SegmentedLog log = reopen(store.copy(), fixture.ledger.reopened());
     assertThat(log.recovery().end()).isEqualTo(stream.end());
     assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(stopped);
@@ -517,7 +517,7 @@ class LogRecoveryTest {
           assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(old.end());
           assertThat(LogFixture.replayed(log, 0)).isEqualTo(old.bytes());
         }
-        // Recovery must leave no restart files behind.
+        // Recovery must leave none of the temporary files that replacing the AOF creates.
         assertThat(left.files()).noneMatch(name -> name.startsWith("restart-"));
         if (finished) {
           assertThat(replaced).isTrue();

@@ -125,8 +125,8 @@ class LogRollbackTest {
     LogFixture fixture = written(1);
     stop(fixture);
     ForkPoint fork = forkIn(fixture, stream.end() - 200);
-    // In the first case the discarded writes do not fit. In the second they fit, but leave too
-    // little free space.
+    // A rollback saves the discarded writes to a file. With 1 free byte, that file does not fit.
+    // With 10,000 free bytes it fits, but would leave too little free space.
     for (long room : new long[] {1, 10_000}) {
       fixture.store.setCapacity(fixture.store.used() + room);
       assertThatThrownBy(() -> new LogCut(fixture.log, fork)).isInstanceOf(IOException.class);
@@ -140,8 +140,8 @@ class LogRollbackTest {
   }
 
   /**
-   * Simulates a power failure before every disk operation. Each failure is repeated with different
-   * unsynced data lost.
+   * Simulates a power failure before every disk operation. Each failure is simulated several times,
+   * and each time loses a different part of the data that was not yet fsynced.
    */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})

@@ -19,9 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Simulates a power failure before every disk operation. Each failure is repeated with different
- * unsynced data lost. Recovery must succeed without manual repair. The recovered AOF must hold all
- * durable data, and only bytes that were written.
+ * Simulates a power failure before every disk operation. Each failure is simulated several times,
+ * and each time loses a different part of the data that was not yet fsynced. Recovery must succeed
+ * without manual repair. The recovered AOF must hold all durable data, and only bytes that were
+ * written.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class PowerCutTest {
@@ -76,7 +77,10 @@ class PowerCutTest {
     assertThat(cuts).anyMatch(when -> when.startsWith("rename " + Conversion.TEMPORARY));
   }
 
-  /** How promptly the test runs the fsyncs and segment sealing that the writer requests. */
+  /**
+   * The writer only requests fsyncs and the sealing of segments. This says how soon the test
+   * carries out those requests.
+   */
   private enum Syncing {
     AT_ONCE,
     /** Fsyncs lag behind the writer, often by several segments, as on a slow disk. */

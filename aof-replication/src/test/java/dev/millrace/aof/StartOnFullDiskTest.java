@@ -54,7 +54,8 @@ class StartOnFullDiskTest {
   private static void expectToBeOpenedOnAFullDisk(MemoryStore store, MemoryLedger first)
       throws IOException {
     MemoryLedger ledger = first;
-    // Delete the temporary manifest first, or startup would gain space by deleting it.
+    // Delete the temporary manifest before filling the disk. Otherwise startup would delete it, and
+    // the disk would no longer be full.
     store.delete("temp_" + MANIFEST);
     store.setCapacity(store.used() + 1);
     long end = -1;

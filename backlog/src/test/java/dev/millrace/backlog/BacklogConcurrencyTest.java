@@ -78,7 +78,7 @@ class BacklogConcurrencyTest {
   }
 
   /** Yields in a wait loop. Throws if another thread has failed or the test has timed out. */
-  @SuppressWarnings("ThreadPriorityCheck") // lets other threads run on a machine with few cores
+  @SuppressWarnings("ThreadPriorityCheck") // yield() helps on a machine with few cores
   private void pause() {
     if (failure.get() != null || Thread.currentThread().isInterrupted()) {
       throw new IllegalStateException("ended, since another thread failed or time is up");
@@ -87,8 +87,8 @@ class BacklogConcurrencyTest {
   }
 
   /**
-   * Appends the whole stream. Waits for hasRoom before each append, so the backlog stays within its
-   * size limit.
+   * Appends the whole stream. Before each append, waits until the backlog has room, so that it
+   * stays within its size limit.
    */
   private long write(Backlog backlog, SplittableRandom random) {
     while (backlog.appendedOffset() < TOTAL) {

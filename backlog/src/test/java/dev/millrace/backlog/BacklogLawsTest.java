@@ -174,8 +174,8 @@ class BacklogLawsTest {
         backlog.retain(0);
         assertThat(slices.size()).as("never stopped").isLessThan(50);
       }
-      // Memory covers both the live backlog and the trimmed blocks that are still referenced. Those
-      // trimmed blocks can total limitBytes plus one block.
+      // memoryBytes() includes the trimmed blocks that are still referenced, in addition to the
+      // live backlog. The trimmed blocks alone can reach limitBytes plus one block.
       assertThat(backlog.memoryBytes()).isLessThanOrEqualTo(2 * backlog.limitBytes());
       reader.close();
       slices.forEach(BlockSlice::release);

@@ -99,7 +99,7 @@ class BacklogModelTest {
     private void publish() {
       backlog.publish();
       published = backlog.appendedOffset();
-      // Bytes below this offset have been eligible for trimming and may be gone.
+      // From now on, the backlog is allowed to trim the bytes below this offset.
       retainedFrom = Math.max(retainedFrom, published - retain);
     }
 

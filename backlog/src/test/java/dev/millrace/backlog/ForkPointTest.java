@@ -117,8 +117,9 @@ class ForkPointTest {
   }
 
   /**
-   * The divergence point must be exact while the history still has all replication IDs. Once old
-   * IDs are evicted, the point may be too early, but never too late.
+   * A node remembers only a limited number of replication IDs. As long as it remembers all of them,
+   * the divergence point must be exact. Once old IDs are evicted, the point may be too early, but
+   * never too late.
    */
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
@@ -145,7 +146,7 @@ class ForkPointTest {
         Node node = nodes.get(random.nextInt(nodes.size()));
         Node other = nodes.get(random.nextInt(nodes.size()));
         switch (random.nextInt(6)) {
-          // A restart as master, or a promotion; sometimes the tail of the AOF is lost.
+          // The node restarts as a master or is promoted. Sometimes it loses its last writes.
           case 0 -> {
             int lost = random.nextInt(3) == 0 ? random.nextInt(4) : 0;
             node.keep(Math.max(0, node.end() - lost));

@@ -31,7 +31,8 @@ class ReplicationHistoryTest {
   void shouldAcceptThePreviousIdUpToTheDivergencePoint() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 1000);
     assertThat(history).isEqualTo(own(B, new Earlier(A, 1000)));
-    // A replica with exactly the 1000 common bytes asks for byte 1001, which is second_repl_offset.
+    // A replica at offset 1000 has exactly the bytes that both histories share. Its PSYNC asks for
+    // byte 1001, which is the value of second_repl_offset.
     assertThat(history.covers(A, 1000)).isTrue();
     assertThat(history.covers(A, 1001)).isFalse();
     assertThat(history.covers(B, 1001)).isTrue();
@@ -98,8 +99,8 @@ class ReplicationHistoryTest {
     assertThat(own.nameOfStream(11)).isEqualTo(B);
     assertThat(own.adopt(C, 10).earlier()).containsExactly(new Earlier(A, 10), new Earlier(B, 10));
     assertThat(own.adopt(C, 11).earlier()).containsExactly(new Earlier(B, 11), new Earlier(A, 10));
-    // An ID from the master takes precedence even without writes, because the master may no longer
-    // know older IDs.
+    // ID C came from the master, so it is reported even though nothing was written under it. The
+    // master may no longer recognize our older IDs.
     assertThat(own.adopt(C, 11).nameOfStream(11)).isEqualTo(C);
     assertThat(ReplicationHistory.startingWith(A).nameOfStream(0)).isEqualTo(A);
   }

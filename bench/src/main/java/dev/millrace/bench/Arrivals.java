@@ -17,7 +17,7 @@ final class Arrivals {
   private final BooleanSupplier reached = this::isReached;
   private long expected;
 
-  /** Sets the consumed count. */
+  /** Sets the total number of items consumed so far, and wakes the producer. */
   void upTo(long number) {
     arrived.set(number);
     wait.signalAllWhenBlocking();

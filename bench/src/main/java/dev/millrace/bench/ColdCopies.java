@@ -14,9 +14,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures 1,000-byte copies from memory that has not been accessed for a long time. One thread
- * copies at the pace of a rate-limited snapshot, without a server or file. The result is a lower
- * bound for a snapshot's cost. On some virtual machines, these copies are most of that cost.
+ * Measures how long it takes to copy 1,000 bytes from memory that has not been accessed for a long
+ * time. One thread copies at the pace of a rate-limited snapshot, without a server or a file. A
+ * snapshot has to make such copies, so it costs at least this much. On some virtual machines, the
+ * copies are most of a snapshot's cost.
  */
 @Command(
     name = "bench/cold-copies",
@@ -24,7 +25,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Measure the speed of copying memory that has been idle for a long time.")
-@SuppressWarnings("NullAway.Init") // picocli sets the options
+@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
 public final class ColdCopies implements Callable<Integer> {
   private static final long SEED = 20_26;
   private static final int COPY_BYTES = 1000;

@@ -134,7 +134,7 @@ public class DictBenchmark {
     }
   }
 
-  /** The baseline. */
+  /** The baseline: a {@link HashMap} on the Java heap. */
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class OnHeap {

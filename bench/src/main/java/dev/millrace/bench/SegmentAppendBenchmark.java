@@ -27,10 +27,12 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures the write path for 28 MB of SET commands: from the executor's append through the
- * backlog, ring and journal to the segment file. The baselines are a plain {@link FileChannel} on
- * the same thread, with one write per record or per 64, and Chronicle Queue with one excerpt per
- * record. Each iteration starts with an empty directory. Results are per record.
+ * Measures the write path for 28 MB of SET commands. Each command goes from the executor through
+ * the backlog, the ring and the journal to the segment file. Each iteration starts with an empty
+ * directory. Results are per command (a "record").
+ *
+ * <p>There are three baselines. Two use a plain {@link FileChannel} on the same thread, with either
+ * 1 or 64 records per write. The third appends each record to a Chronicle Queue.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -213,7 +215,7 @@ public class SegmentAppendBenchmark {
     return file.channel.position();
   }
 
-  /** Baseline: one excerpt per record. */
+  /** Baseline: appends each record to a Chronicle Queue as a separate entry. */
   @Benchmark
   @OperationsPerInvocation(RECORDS)
   public long chronicleQueue(Command command, Chronicle chronicle) {

@@ -14,7 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A whole server in the benchmark's JVM, where JMH's profilers see it, and one client.
+ * Runs a whole server inside the benchmark's JVM, so that JMH's profilers can see it. Also provides
+ * one connected client.
  *
  * <p>Owned by: the benchmark's thread.
  */

@@ -1,9 +1,9 @@
 /**
- * Microbenchmarks of the hot paths, each compared with a standard alternative; run them with {@code
- * bench/micro}. A class or script in this module reproduces every published figure.
+ * Microbenchmarks of the hot paths, each compared with a standard alternative. Run them with {@code
+ * bench/micro}. Every published figure can be reproduced by a class or script in this module.
  *
- * <p>A state's fields are set by its {@code @Setup} method, which JMH calls first, so the classes
- * suppress {@code NullAway.Init}.
+ * <p>The JMH state classes suppress {@code NullAway.Init}, because they set their fields in a
+ * {@code @Setup} method, which JMH calls first.
  */
 @NullMarked
 package dev.millrace.bench;

@@ -63,7 +63,8 @@ class DirectoryLockTest {
             throw new java.io.UncheckedIOException(e);
           }
         });
-    // 1200 ms exceeds the normal lock timeout, which applies if the owner is not shutting down.
+    // The second process must still be waiting after 1200 ms. If the owner were not shutting down,
+    // it would have given up by then.
     assertThatThrownBy(() -> next.get(1200, TimeUnit.MILLISECONDS))
         .isInstanceOf(java.util.concurrent.TimeoutException.class);
     first.close();

@@ -71,7 +71,8 @@ class LedgerAgeTest {
     }
     assertThat(most).isLessThan(RECORDS_MAX);
 
-    // Checkpoints still cover every byte, with finer time resolution for more recent writes.
+    // After compaction, the checkpoints must still cover every byte. The more recent a checkpoint
+    // is, the shorter the period that it may span.
     long now = BEGAN + YEAR_SECONDS * 1000L;
     long end = 0;
     for (LedgerRecord record : digest.records()) {

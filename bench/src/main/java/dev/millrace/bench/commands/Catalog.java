@@ -78,7 +78,8 @@ final class Catalog {
   }
 
   /**
-   * Asks the server for the digest of each {@code @script} and the payload of each {@code <key}.
+   * Asks the server for the values of the placeholders in a workload line. {@code @script} stands
+   * for the SHA-1 of that script, and {@code <key} for the DUMP payload of that key.
    */
   private static Map<String, String> resolveNames(String line, int port) throws IOException {
     Map<String, String> named = new HashMap<>();

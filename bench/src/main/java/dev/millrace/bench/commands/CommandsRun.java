@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
     showDefaultValues = true,
     sortOptions = false,
     description = "Measures the CPU time of each kind of request beside Redis and Valkey.")
-@SuppressWarnings("NullAway.Init") // picocli sets the options
+@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
 public final class CommandsRun implements Callable<Integer> {
   private static final List<String> CONTENDERS = List.of("millrace", "redis8", "valkey9");
 

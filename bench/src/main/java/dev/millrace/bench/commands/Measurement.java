@@ -94,8 +94,8 @@ record Measurement(
     if (!turn(server, step, turnNanos / 10).hasCompiler()) {
       return;
     }
-    // Require two idle runs in a row, because the JIT compiler is also idle while methods are still
-    // being profiled.
+    // Continue until the JIT compiler has been idle for two runs in a row. One run is not enough,
+    // because the compiler is also idle while the JVM is still profiling methods.
     for (int idleTurns = 0; idleTurns < 2 && System.nanoTime() < deadline; ) {
       idleTurns = turn(server, step, turnNanos).isCompiling() ? 0 : idleTurns + 1;
     }

@@ -6,8 +6,8 @@ import java.util.Set;
 /**
  * A benchmark workload, which becomes one row of the report.
  *
- * @param commands the lower-case names of the commands measured, both alone and with their first
- *     argument, as in {@code config|get}
+ * @param commands the lower-case names of the measured commands. Each is listed with and without
+ *     its first argument, for example as {@code config|get} and {@code config}
  */
 record Workload(Kind kind, String title, Set<String> commands, Opener opener) {
   /** The workload categories, in measurement order. Each has its own table in the report. */

@@ -90,7 +90,7 @@ public final class LineupOptions {
     if (clusters) {
       new Lineup(ours, others, peers).all().forEach(each -> others.add(ClusterNodes.of(each)));
     }
-    // --redis-server may point to the same binary as redis8 or valkey9.
+    // Remove duplicates, because --redis-server may name the same binary as redis8 or valkey9.
     Lineup lineup = new Lineup(ours, others, peers.stream().distinct().toList());
     List<String> titles = Lineup.titles(lineup.all());
     if (Set.copyOf(titles).size() < titles.size()) {
@@ -100,8 +100,9 @@ public final class LineupOptions {
   }
 
   /**
-   * Finds the server in the directory named by the environment variable, or else where {@code
-   * config/test-programs} installs it.
+   * Finds the executable of a reference server in the directory that the environment variable
+   * names. If the variable is not set, looks where {@code config/test-programs} installs the
+   * server.
    */
   private Optional<Contender> laterPeer(
       String variable, String product, String version, Consumer<String> warnings)

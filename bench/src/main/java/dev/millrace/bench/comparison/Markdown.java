@@ -18,7 +18,7 @@ public final class Markdown {
   }
 
   /** Formats independently of the default locale. */
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on this module's class path
+  @SuppressWarnings("AnnotateFormatMethod") // @FormatMethod is not on this module's class path
   public static String format(String format, Object... arguments) {
     return String.format(Locale.ROOT, format, arguments);
   }

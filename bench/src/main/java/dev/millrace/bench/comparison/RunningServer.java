@@ -95,7 +95,9 @@ public final class RunningServer implements Closeable {
     return !replicas.isEmpty();
   }
 
-  /** Waits until its replicas have caught up, and returns how many nanoseconds that took. */
+  /**
+   * Waits until this server's replicas have caught up, and returns how many nanoseconds that took.
+   */
   public long awaitReplicas() throws IOException, InterruptedException {
     long start = System.nanoTime();
     for (Replica replica : replicas) {

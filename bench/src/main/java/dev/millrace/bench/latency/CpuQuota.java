@@ -22,7 +22,7 @@ final class CpuQuota implements Closeable {
     V2
   }
 
-  /** The directory in which a cgroup with a CPU quota can be created. */
+  /** The parent cgroup, under which the cgroup with the CPU quota is created. */
   record Parent(Path directory, Version version) {
     static Parent ofThisProcess() throws IOException {
       return find(
@@ -53,8 +53,8 @@ final class CpuQuota implements Closeable {
               .map(line -> line.split(":", 3))
               .filter(group -> version == Version.V1 ? listsCpu(group[1]) : group[1].isEmpty())
               .map(group -> Path.of(group[2]))
-              // On cgroup v2, use the parent: a non-root cgroup that contains processes cannot
-              // enable controllers for its children.
+              // On cgroup v2, use the parent of our own cgroup. A cgroup that contains processes
+              // cannot enable controllers for its children, unless it is the root.
               .map(path ->
                   version == Version.V2 && path.getParent() != null ? path.getParent() : path)
               .findFirst();

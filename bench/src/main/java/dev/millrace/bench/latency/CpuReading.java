@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
  */
 record CpuReading(ThreadTimes threads, long processMicros, long childrenMicros) {
   /**
-   * The smallest CPU time attributed to exited threads. Less than this is rounding error, because
-   * the process total comes from two counters with 10 ms resolution.
+   * The CPU time of exited threads is the process total minus the time of the live threads. A
+   * result below this threshold is ignored as rounding error, because the total comes from two
+   * counters with a resolution of 10 ms.
    */
   private static final long ENDED_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(30);
 

@@ -39,7 +39,7 @@ final class Curve extends LatencyCommand {
    */
   private static final double WARMUP_PER_SECOND = 15_000;
 
-  /** The warm-up at each load level is shorter than the initial warm-ups by this factor. */
+  /** The initial warm-up time is divided by this to get the warm-up time at each load level. */
   private static final int LATER_WARMUP_DIVISOR = 5;
 
   /** A run that measures maximum throughput is shorter than a normal run by this factor. */

@@ -30,7 +30,10 @@ final class Entrant implements Saver, Closeable {
    */
   private static final long LEAD_IN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Lets the server go idle, because its CPU time is exact only while its threads sleep. */
+  /**
+   * The pause before reading the server's CPU time. It lets the server go idle, because the
+   * kernel's figure is exact only for sleeping threads.
+   */
   private static final long SETTLE_MILLIS = 2;
 
   private final RunningServer server;
@@ -110,7 +113,10 @@ final class Entrant implements Saver, Closeable {
     return measure(() -> run(leadIn(nanos), perSecond, ~seed), () -> run(nanos, perSecond, seed));
   }
 
-  /** Like {@link #atRate} without a lead-in, so that the sample covers every request. */
+  /**
+   * Like {@link #atRate}, but sends no unmeasured requests first, so that the sample covers every
+   * request.
+   */
   Sample atRateFromNow(long nanos, double perSecond, int seed)
       throws IOException, InterruptedException {
     return measure(NO_LEAD_IN, () -> run(nanos, perSecond, seed));
@@ -135,8 +141,8 @@ final class Entrant implements Saver, Closeable {
     CpuReading before = CpuReading.of(process);
     Run run = explained(order);
     Thread.sleep(SETTLE_MILLIS);
-    // Read the CPU time before sending INFO, because one INFO costs about as much CPU as an idle
-    // second.
+    // Read the CPU time before saves() sends INFO. One INFO costs about as much CPU time as an idle
+    // server uses in a second.
     CpuReading after = CpuReading.of(process);
     if (saves().anySince(saves)) {
       // Wait for the background save, because a child process's CPU time is counted only after it

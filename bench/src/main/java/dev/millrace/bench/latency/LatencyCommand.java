@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
  * Base class of the {@code bench/latency} modes: common options, server startup, and reporting
  * partial results after a failure.
  */
-@SuppressWarnings("NullAway.Init") // picocli sets the options, and call() the rest
+@SuppressWarnings("NullAway.Init") // picocli and call() initialize the fields
 public abstract sealed class LatencyCommand implements Callable<Integer>
     permits Curve, FirstSeconds, Peak {
   static final int CONNECTIONS = 50;

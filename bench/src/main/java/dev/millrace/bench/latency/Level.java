@@ -11,7 +11,10 @@ record Level(double amount, Unit unit) {
   /** The unit of {@code amount}. */
   enum Unit {
     PER_SECOND,
-    /** Percent of the best reference server's closed-loop throughput. */
+    /**
+     * A percentage of the maximum throughput of the fastest reference server, as measured in a
+     * closed loop.
+     */
     PERCENT
   }
 

@@ -36,7 +36,10 @@ import picocli.CommandLine.Option;
         "Compare latency, CPU time and disk writes in a write peak, with AOF rewrites,"
             + " save points and a replica.")
 final class Peak extends LatencyCommand {
-  /** A server's counters, or their growth during the peak. */
+  /**
+   * Counts a server's background work and disk writes. Holds either the totals so far, or the
+   * difference between two readings.
+   */
   private record Work(
       long rewrites, long snapshots, long fullSyncs, long diskBytes, long cancelledBytes) {
     static Work of(Entrant entrant) throws IOException, InterruptedException {
@@ -144,8 +147,8 @@ final class Peak extends LatencyCommand {
   }
 
   /**
-   * Chooses the replica's executable. A reference server uses its own, because an older Redis could
-   * not load its RDB file.
+   * Chooses the replica's executable. The replica of a reference server runs the same executable as
+   * its master, because an older Redis could not load the master's RDB file.
    */
   private String replicaProgram(Contender contender) {
     return lineup.peers().contains(contender)

@@ -13,7 +13,7 @@ interface Saver {
   Saves saves() throws IOException;
 
   /** Waits until no save is in progress. */
-  @SuppressWarnings("BusyWait") // a server does not announce the end of a save
+  @SuppressWarnings("BusyWait") // only polling shows when a save has ended
   default Saves awaitQuiet() throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(WAIT_MINUTES_MAX);
     Saves saves = saves();

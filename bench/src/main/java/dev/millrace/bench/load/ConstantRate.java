@@ -120,7 +120,7 @@ public final class ConstantRate {
                 send(clients, most, start, 1e9 / perSecond, ended);
                 return null;
               } finally {
-                selector.wakeup(); // all replies may have arrived already
+                selector.wakeup(); // the receiver may have no reply left to wake it
               }
             });
         long total = receive(selector, clients, micros, sender);

@@ -14,7 +14,7 @@ public final class ReplyCounter {
   /** Remaining bytes of the current bulk string, including its CRLF. */
   private long skip;
 
-  /** Values still needed to complete the current top-level reply. */
+  /** How many more RESP values, including array elements, the current reply needs. */
   private long nested = 1;
 
   private final StringBuilder line = new StringBuilder();

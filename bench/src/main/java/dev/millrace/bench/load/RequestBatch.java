@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One pipeline of requests, encoded before timing starts. Only the key digits are overwritten
- * before each send. Owned by: one generator thread.
+ * One pipeline of requests, encoded once before timing starts. Before each send, only the digits in
+ * the key names are overwritten.
+ *
+ * <p>Owned by: one generator thread.
  */
 final class RequestBatch {
   private static final int DIGITS = 12;
@@ -32,10 +34,10 @@ final class RequestBatch {
   private final KeyDraw keys;
 
   /**
-   * Encodes a batch of requests from the templates of a {@link Form}, all with the given ASCII
-   * value.
+   * Encodes a batch of requests, using the templates of a {@link Form} in rotation.
    *
-   * @param first the index of the template to start with, if there are several
+   * @param first the index of the template to start with
+   * @param value the ASCII text that replaces {@code $} in every request
    */
   RequestBatch(Form form, int first, int requests, String value, KeyDraw keys) {
     StringBuilder text = new StringBuilder();

@@ -6,8 +6,9 @@ package dev.millrace.bench.load;
  * @param requests the number of completed requests
  * @param nanos the time from the first request to the last reply
  * @param cpuNanos the generator's own CPU time
- * @param latency per batch in a closed loop; per request, from its scheduled time, in an open loop
- * @param sendDelay how long after its scheduled time an open loop sent a request
+ * @param latency the latencies. A closed loop measures each batch. An open loop measures each
+ *     request from its scheduled time
+ * @param sendDelay how late the requests of an open loop were sent, compared with their schedule
  */
 public record Run(
     long requests, long nanos, long cpuNanos, Percentiles latency, Percentiles sendDelay) {

@@ -11,7 +11,7 @@ public record Traffic(Form form, int clients, int pipeline, int valueBytes, Secu
     PLAIN,
     /** TLS on connections that stay open. */
     TLS,
-    /** A new TLS connection for every batch, one at a time. */
+    /** Each batch opens a new TLS connection. Only one connection is open at a time. */
     HANDSHAKES
   }
 }

@@ -1,8 +1,12 @@
 /**
- * Load generators. {@link dev.millrace.bench.load.LoadGenerator} is for comparing throughput and
- * latency: it runs a C program that checks every reply and uses less CPU than any server. {@link
- * dev.millrace.bench.load.ClosedLoop} and {@link dev.millrace.bench.load.ConstantRate} are for
- * background load and for latency at a fixed rate: they run in this JVM and only count replies.
+ * Load generators.
+ *
+ * <p>{@link dev.millrace.bench.load.LoadGenerator} is used to compare the throughput and latency of
+ * servers. It runs a C program that checks every reply and uses less CPU than any of the servers.
+ *
+ * <p>{@link dev.millrace.bench.load.ClosedLoop} and {@link dev.millrace.bench.load.ConstantRate}
+ * produce background load and measure latency at a fixed rate. They run in this JVM and only count
+ * the replies.
  */
 @NullMarked
 package dev.millrace.bench.load;

@@ -18,9 +18,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Compares synchronous replication (writes fsynced on two nodes before they are acknowledged) with
- * a standalone server and with Redis using WAIT. Also measures the downtime after the leader is
- * killed.
+ * Measures the cost of synchronous replication, where two nodes fsync a write before it is
+ * acknowledged. The baselines are a standalone server, and Redis with a WAIT after each write. Also
+ * measures the downtime after the leader is killed.
  *
  * <p>Owned by: the main thread.
  */
@@ -131,7 +131,10 @@ final class Agreement implements Callable<Integer> {
     return new MeasuredServer(contender, List.of(), directives);
   }
 
-  /** Starts two nodes and a voter, listed in the order leader, follower, voter. */
+  /**
+   * Starts two data nodes and a voter. The result lists the leader first, then the follower, then
+   * the voter.
+   */
   private Side voters(List<Side> sides) throws IOException, InterruptedException {
     Side side = new Side("Millrace, two nodes and a voter", Form.SET);
     sides.add(side);

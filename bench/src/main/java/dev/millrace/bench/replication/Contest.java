@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
  *
  * <p>Owned by: the benchmark's main thread.
  */
-@SuppressWarnings("NullAway.Init") // picocli sets the command
+@SuppressWarnings("NullAway.Init") // picocli initializes the @Spec field
 final class Contest {
   static final int MEGABYTE = 1_000_000;
 

@@ -30,7 +30,10 @@ enum LargeValue {
   /** A NONSCALING Bloom filter takes 1.2 bytes per item at an error rate of 1 %. */
   private static final double BLOOM_ITEMS_PER_BYTE = 1 / 1.2;
 
-  /** Adding one item per 500 bytes of the Bloom filter is enough to touch all its memory pages. */
+  /**
+   * How many items {@link #fill} adds for every {@link #ELEMENT_BYTES} of a Bloom filter. One item
+   * per 500 bytes is enough to touch all of the filter's memory pages.
+   */
   private static final int BLOOM_ITEMS_PER_ELEMENT = 2;
 
   String title() {

@@ -80,8 +80,8 @@ final class NumberedWrites {
   }
 
   /**
-   * Summarizes the acknowledgement times of the lost writes. A write is lost if {@link #stored}
-   * shows an older value for its key.
+   * Finds the lost writes, and returns statistics of the times at which they were acknowledged. A
+   * write is lost if {@link #stored} shows an older value for its key.
    */
   LongSummaryStatistics lost(long[] stored) {
     LongSummaryStatistics lost = new LongSummaryStatistics();

@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     showDefaultValues = true,
     description = "Disconnect a replica while its master takes writes, then reconnect it.")
-@SuppressWarnings("NullAway.Init") // picocli sets the command
+@SuppressWarnings("NullAway.Init") // picocli initializes the @Spec field
 final class Outage implements Callable<Integer> {
   /** Replication stream bytes per SET, excluding the value, rounded up. */
   private static final int SET_OVERHEAD_BYTES = 50;
@@ -128,8 +128,8 @@ final class Outage implements Callable<Integer> {
   }
 
   /**
-   * Returns a backlog size that just covers the outage, so that the reference server's memory use
-   * is not overstated.
+   * Returns a backlog size that is just large enough for the writes during the outage. A larger
+   * backlog would overstate how much memory the reference server needs.
    */
   private long sufficientBacklogMegabytes() {
     double writes = dataset.rate() * (seconds + RECONNECT_SECONDS);

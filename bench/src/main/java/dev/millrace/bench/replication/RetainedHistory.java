@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 
 /**
  * Measures how much of the replication stream fits into {@code aof-retention-size}, with and
- * without compression. Writing continues until the deleted part of the stream reaches half the
- * retention size.
+ * without compression. The benchmark keeps writing until the server has deleted half that many
+ * bytes of the stream.
  *
  * <p>Owned by: the main thread.
  */

@@ -85,8 +85,10 @@ final class SendingCost {
   }
 
   /**
-   * Fetches the whole stream by PSYNC and returns the number of bytes received. The master ignores
-   * an unknown capability such as "plain".
+   * Fetches the whole stream by PSYNC and returns the number of bytes received.
+   *
+   * @param capability the value to send in REPLCONF capa. "plain" gives an uncompressed link,
+   *     because the master ignores unknown capabilities
    */
   private static long receive(MeasuredServer master, PlainClient client, String capability)
       throws IOException {

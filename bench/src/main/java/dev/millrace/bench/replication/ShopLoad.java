@@ -18,8 +18,8 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Sends {@link ShopWrites} in pipelines, at a fixed rate or at full speed. The writes are generated
- * once and replayed, so the clients need little CPU time. Repeats are too far apart to help a
- * compressor.
+ * once and sent in a cycle, so the clients need little CPU time. The cycle is so long that the
+ * repetition does not improve compression.
  *
  * <p>Owned by: the benchmark's main thread. Each client has its own thread.
  */

@@ -47,7 +47,7 @@ final class ShopWrites {
   void write(PlainClient client, long bytes) throws IOException {
     long end = offset(client) + bytes;
     for (long left = bytes; left > 0; left = end - offset(client)) {
-      // Every command is shorter than 1000 bytes.
+      // Every command is shorter than 1000 bytes, so left / 1000 commands cannot overshoot.
       client.fill(Math.max(BATCH, left / 1000), _ -> next());
     }
   }

@@ -296,8 +296,10 @@ final class SlotMove implements Callable<Integer> {
   }
 
   /**
-   * A digest of all keys, independent of which node holds them. A server's digest is the XOR of the
-   * digests of its database number and its keys, or 0 if it is empty.
+   * Returns a digest of all keys that does not depend on which node holds them. DEBUG DIGEST
+   * returns 0 for an empty node. Otherwise it returns the XOR of the key digests and a digest of
+   * the database number. This method cancels out the database number, and XORs the results of all
+   * nodes.
    */
   private static BigInteger digest(List<MeasuredServer> nodes) throws IOException {
     BigInteger all = BigInteger.ZERO;

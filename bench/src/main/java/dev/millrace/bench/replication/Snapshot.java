@@ -157,8 +157,8 @@ final class Snapshot implements Callable<Integer> {
       writer.takeLongestMillis();
       long nanos = save(client);
       Thread.sleep(Contest.SETTLE_MILLIS);
-      // Add the copy-on-write size. It is missing from Redis's own RSS, because the child keeps the
-      // original pages.
+      // Add the memory used by copy-on-write. The RSS of Redis does not grow when a page is copied,
+      // because the original page then belongs only to the forked child.
       long growth =
           server.facts().residentPeakBytes()
               - before
@@ -189,7 +189,7 @@ final class Snapshot implements Callable<Integer> {
     client.call("BGSAVE");
     while (true) {
       Map<String, String> seen = client.info("persistence");
-      // rdb_saves is incremented when a snapshot starts.
+      // rdb_saves increases when a snapshot starts, so also check that the snapshot has ended.
       if (PlainClient.number(seen, "rdb_saves") > savesBefore
           && PlainClient.number(seen, "rdb_bgsave_in_progress") == 0) {
         if (!"ok".equals(seen.get("rdb_last_bgsave_status"))) {

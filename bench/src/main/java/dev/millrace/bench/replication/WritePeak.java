@@ -29,8 +29,9 @@ final class WritePeak implements AutoCloseable {
   private static final int HISTOGRAM_DIGITS = 3;
 
   /**
-   * The minimum spacing of the unanswered requests recorded after the kill. Limits the recording
-   * work if the request rate is extremely high.
+   * After the kill, each client records a latency for the requests that were due but never
+   * answered. It records at most one per this interval, which limits the work at extremely high
+   * request rates.
    */
   private static final long UNANSWERED_INTERVAL_NANOS_MIN = 1_000_000;
 
@@ -71,7 +72,8 @@ final class WritePeak implements AutoCloseable {
   private final ExecutorService threads =
       Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
 
-  // Nanoseconds since the origin; written by the main thread, read by the clients.
+  // Both times are nanoseconds since `origin`. The main thread writes them, and the client threads
+  // read them.
   private volatile long measuredFrom = NOT_YET;
   private volatile long killedAt = NOT_YET;
 
@@ -163,7 +165,10 @@ final class WritePeak implements AutoCloseable {
     killedAt = elapsed();
   }
 
-  /** Compares what was acknowledged with what the restarted server has. */
+  /**
+   * Returns the results. Finds the lost writes by comparing the acknowledged writes with the keys
+   * on the restarted server.
+   */
   Outcome outcome(PlainClient restarted) throws IOException, InterruptedException {
     for (Future<?> client : clients) {
       try {

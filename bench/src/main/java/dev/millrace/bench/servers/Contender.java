@@ -31,8 +31,9 @@ public record Contender(String title, List<String> program, List<String> own) {
   }
 
   /**
-   * Parses {@code TITLE=PATH}, optionally followed by space-separated arguments. The first {@code
-   * --name} and all later arguments are directives, which override those common to all servers.
+   * Parses {@code TITLE=PATH}, optionally followed by space-separated arguments. The directives
+   * begin at the first argument that starts with {@code --}. They override the directives that all
+   * servers share.
    */
   public static Contender given(String text) {
     int equals = text.indexOf('=');

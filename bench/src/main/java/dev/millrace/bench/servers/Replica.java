@@ -119,7 +119,7 @@ public final class Replica implements AutoCloseable {
   public void close() throws IOException {
     try (server;
         client) {
-      // A suspended process would not handle SIGTERM.
+      // Resume the process before stopping it, because a suspended process cannot handle SIGTERM.
       server.resume();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -38,7 +38,10 @@ public final class ThrottledVolume implements AutoCloseable {
     }
   }
 
-  /** Clears the limits and the counters, and returns the prefix of the next server's command. */
+  /**
+   * Resets the limits and the counters for the next server. Returns a command prefix that makes the
+   * server preload the throttling library.
+   */
   public List<String> prepare() throws IOException {
     // Delete the old file first, because truncating it would crash a process that still has it
     // mapped.

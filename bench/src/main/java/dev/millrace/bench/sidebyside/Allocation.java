@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Measure how much each command allocates on Millrace's Java heap.")
-@SuppressWarnings("NullAway.Init") // picocli sets the options
+@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
 public final class Allocation implements Callable<Integer> {
   private static final int CONNECTIONS = 50;
   private static final int VALUE_BYTES = 64;

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Measure the memory use of collections in Millrace and in Redis.")
-@SuppressWarnings("NullAway.Init") // picocli sets the options
+@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
 public final class CollectionMemory implements Callable<Integer> {
   /** The datasets to measure. Keys are 14 bytes long, and members resemble redis-benchmark's. */
   private enum Kind {

@@ -10,10 +10,10 @@ import java.util.List;
 /**
  * Memory usage per key, as reported by the server and by the OS.
  *
- * @param keys the divisor: the number of keys or elements
+ * @param keys the number of keys or elements by which the total growth was divided
  * @param usedBytes growth of INFO's {@code used_memory} per key
- * @param allocatedBytes growth of INFO's {@code allocator_allocated} per key, which excludes
- *     non-dataset memory (Millrace's Java heap, which fluctuates with GC)
+ * @param allocatedBytes growth of INFO's {@code allocator_allocated} per key. This excludes
+ *     Millrace's Java heap, which is not part of the dataset and fluctuates with garbage collection
  * @param residentBytes growth of the process's resident memory per key
  */
 record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double residentBytes) {

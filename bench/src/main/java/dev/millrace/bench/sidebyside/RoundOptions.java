@@ -85,8 +85,9 @@ final class RoundOptions {
   }
 
   /**
-   * Rounds are spread over several server startups. Returns the total number of rounds to reach
-   * during the given startup (1-based).
+   * Returns how many rounds must be complete before the servers are stopped again. The servers are
+   * started several times, and each start gets an equal share of the rounds. With 28 rounds and 2
+   * starts, this returns 14 for start 1, and 28 for start 2.
    */
   int roundsUntil(int start, Workload workload) {
     return requireNonNullElse(rounds, workload.needsLongRuns() ? ROUNDS / 2 : ROUNDS)

@@ -24,7 +24,8 @@ final class Rounds implements AutoCloseable {
   /**
    * The samples of one round, by contender.
    *
-   * @param replicated the same runs, timed until the replicas caught up; empty without replicas
+   * @param replicated the same samples, with each duration extended by the time that the replicas
+   *     needed to catch up; empty if there are no replicas
    */
   record Round(Map<String, Sample> samples, Map<String, Sample> replicated) {}
 
@@ -38,7 +39,10 @@ final class Rounds implements AutoCloseable {
    */
   private static final int LEAD_IN_DIVISOR = 10;
 
-  /** Lets the server go idle, because its CPU time is exact only while its threads sleep. */
+  /**
+   * The pause before reading the server's CPU time. It lets the server go idle, because the
+   * kernel's figure is exact only for sleeping threads.
+   */
   private static final long SETTLE_MILLIS = 2;
 
   private final Workload workload;

@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     showDefaultValues = true,
     description = "Compare Millrace with Redis and Valkey in many short rounds.")
-@SuppressWarnings("NullAway.Init") // picocli sets the options, and call() the rest
+@SuppressWarnings("NullAway.Init") // picocli and call() initialize the fields
 public final class SideBySide implements Callable<Integer> {
   private static final double CONSTANT_RATE_WARMUP_SECONDS = 2;
 
@@ -218,8 +218,8 @@ public final class SideBySide implements Callable<Integer> {
         }
       }
       if (workload.traffic().form() == Form.CACHE) {
-        // Refill all servers to clear their TTLs. Otherwise a server with a longer warm-up would
-        // have more expiring keys and a lower hit rate.
+        // The warm-up gave some keys a TTL. Rewrite all keys to clear those TTLs. Otherwise a
+        // server with a longer warm-up would have more expiring keys and a lower hit rate.
         for (RunningServer server : servers) {
           generator.fill(server.plainPort(), keys, workload.traffic().valueBytes());
         }

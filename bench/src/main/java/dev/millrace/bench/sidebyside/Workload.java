@@ -96,8 +96,8 @@ record Workload(Traffic traffic, Generator generator) {
   }
 
   /**
-   * Whether the stored values are unchanged after this workload. The built-in generator checks them
-   * on GET.
+   * Whether this workload leaves the stored values unchanged. If it does not, the servers must be
+   * refilled afterwards, because the built-in generator checks the value that each GET returns.
    */
   boolean preservesDataset() {
     return traffic.form() == Form.GET || (traffic.form() == Form.SET && generator == Generator.OWN);

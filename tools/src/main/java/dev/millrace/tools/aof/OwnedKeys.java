@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Loads keys from one or more shard backups, taking each key from the shard that served it at the
- * restore point. {@link SlotOwners} decides for whole slots, and {@link MigratedKeys} for single
+ * Loads keys from the backups of one or more shards. During a slot migration, two shards can hold
+ * the same key. This class takes each key from the shard that owned it at the restore point. {@link
+ * SlotOwners} finds the owners of whole slots, and {@link MigratedKeys} finds the owners of single
  * keys.
  *
  * <p>Owned by: one thread.
@@ -35,7 +36,8 @@ final class OwnedKeys implements AutoCloseable {
   }
 
   /**
-   * Loads only the slots affected by migrations, which is all that {@link #forEachLeftOut} needs.
+   * Loads only the slots that a migration has affected. That is enough for a caller that uses only
+   * {@link #forEachLeftOut}.
    */
   void loadMoved(List<RestorePoint> points) throws IOException {
     readMoves(points);
@@ -95,7 +97,8 @@ final class OwnedKeys implements AutoCloseable {
   }
 
   /**
-   * Removes the slot from the shards that do not own its keys, and returns the number of owners.
+   * Finds the shards that own keys in the slot, and returns how many there are. Removes the slot
+   * from the slot set of every other shard.
    */
   private int keepOwners(int slot) throws IOException {
     List<ShardMoves> holders =
@@ -120,7 +123,10 @@ final class OwnedKeys implements AutoCloseable {
         && !migrated.isDuplicate(shard.moves, key);
   }
 
-  /** Visits the loaded keys that the shard at this index owned. */
+  /**
+   * Visits the loaded keys that one shard owned at the restore point. {@code index} is the shard's
+   * position in the list of restore points.
+   */
   void forEach(int index, PastKeys.Reader reader) throws IOException {
     forEach(shards.get(index), true, reader);
   }

@@ -89,7 +89,8 @@ final class Period {
       Timeline timeline, Branch branch, Bound first, Bound last, Consumer<String> notes)
       throws IOException {
     long start = branch.segments().isEmpty() ? 0 : branch.segments().getFirst().start();
-    // Start at the divergence point, because earlier bytes were counted with the previous history.
+    // A later branch repeats the previous branch's bytes up to the divergence point. Skip those
+    // bytes, so that no write is counted twice.
     long own =
         branch.equals(timeline.branches().getFirst()) ? start : Math.max(start, branch.ownFrom());
     long from = offsetOf(first, branch, Long.MIN_VALUE);
@@ -122,8 +123,8 @@ final class Period {
   }
 
   /**
-   * Throws if a needed segment is missing but still in the manifest, which rules out deletion by
-   * retention.
+   * Throws if the range needs a segment that is listed in the manifest but missing on disk.
+   * Retention does not delete listed segments, so the segment was lost.
    */
   private static void requireListedSegments(Branch branch, long from, long to) throws IOException {
     if (from < to && branch.kind() == Branch.Kind.AOF && branch instanceof DirectoryBranch aof) {
@@ -153,7 +154,8 @@ final class Period {
     if (offset != null) {
       throw refusal("specify either %1$s or %1$s-offset".formatted(option));
     }
-    // Unlike a restore, `aof top` can use segments from before the oldest base snapshot.
+    // Accept an offset in any segment. Unlike a restore, `aof top` needs no base snapshot, so it
+    // can also read the segments before the oldest one.
     LongPredicate isReadable =
         at ->
             timeline.branches().stream()

@@ -199,7 +199,8 @@ public final class RestoreCommand implements Callable<Integer> {
     ServerHistory.Shared start = replica.startIn(branch);
     RestorePoint point = RestorePoint.verified(branch, start.offset(), null);
     RestoredDirectory.requireSupported(point);
-    // Check again, because the master may have changed during the download.
+    // The master may have lost writes while we downloaded the backup. Check again that its history
+    // still includes the restore point.
     if (replica.startIn(branch).offset() < point.offset()) {
       throw new IOException(replica.master() + " has lost writes meanwhile; run this again");
     }

@@ -86,7 +86,9 @@ final class RestoreTime {
   }
 
   /**
-   * Rejects a time before a new shard's backup began, because the shard may already have had slots.
+   * Throws if the shard joined the cluster while the backup existed, and the given time is before
+   * the shard's first timestamp. The shard may already have owned slots at that time, and their
+   * keys could not be restored.
    */
   private static void requireBegun(ShardList.Shard shard, Timeline timeline, long millis)
       throws IOException {

@@ -27,8 +27,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a {@link RestorePoint} as a data directory. The directory has no ledger, so a server
- * started from it takes a new replication ID (law L5). Only a {@link NewReplica} gets a ledger.
+ * Writes a {@link RestorePoint} as a data directory from which a server can start.
+ *
+ * <p>The directory normally has no ledger, which is where a server stores its replication IDs. The
+ * restored server therefore takes a new ID (law L5). The exception is a {@link NewReplica}: it gets
+ * a ledger, because it needs its master's ID for a partial resync.
  */
 final class RestoredDirectory {
   /** Keys that the restored dataset must not have. */
@@ -40,8 +43,8 @@ final class RestoredDirectory {
   private RestoredDirectory() {}
 
   /**
-   * Throws if the backup has an unsupported command. A server would skip it with only a warning,
-   * and serve wrong data.
+   * Throws if the backup contains an unsupported command. Without this check, the restored server
+   * would skip the command with only a warning, and then serve wrong data.
    */
   static void requireSupported(RestorePoint point) throws IOException {
     try (StreamCheck check = new StreamCheck()) {
@@ -55,9 +58,10 @@ final class RestoredDirectory {
    * Writes the data directory.
    *
    * @param keepExpired whether to remove the TTL of keys that have expired since the restore point
-   * @param master the master's replication ID when seeding a replica, in which case no key may be
-   *     left out; otherwise null
-   * @return the server options needed if the AOF has a non-default directory or file name
+   * @param leftOut the keys to omit; must be empty if the directory is for a new replica
+   * @param master the master's replication ID if the directory is for a new replica; otherwise null
+   * @return the options that the server needs to find an AOF with a non-default directory or file
+   *     name
    */
   static String write(
       RestorePoint point,

@@ -28,7 +28,8 @@ public record ServerHistory(Map<String, Long> validUpTo) {
     Map<String, Long> validUpTo = new HashMap<>();
     validUpTo.put(info.text("master_replid"), info.number("master_repl_offset"));
     if (!info.text("second_repl_offset").isEmpty()) {
-      // Subtract 1, because second_repl_offset is the 1-based position of the first unshared byte.
+      // second_repl_offset is the position of the first byte after the previous history, counted
+      // from 1. Subtract 1 to get the offset at which that history ends.
       validUpTo.putIfAbsent(info.text("master_replid2"), info.number("second_repl_offset") - 1);
     }
     try {

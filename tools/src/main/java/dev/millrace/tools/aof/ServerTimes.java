@@ -11,7 +11,11 @@ import java.util.List;
 
 /** Reads the write timestamps of a server's AOF from its {@code times} file and its ledger. */
 record ServerTimes(DirectoryBranch branch) {
-  /** Old ledger checkpoints are thinned out, to a spacing of 1/256 of their age. */
+  /**
+   * The ledger keeps fewer checkpoints as they get older. The time between two checkpoints can be
+   * their age divided by this number: for example, one minute for checkpoints that are 256 minutes
+   * old.
+   */
   private static final long LEDGER_PARTS = 256;
 
   List<TimeMark> marks() throws IOException {
@@ -21,8 +25,8 @@ record ServerTimes(DirectoryBranch branch) {
     marks.addAll(exact);
     marks.removeIf(mark -> mark.offset() > branch.end());
     if (!exact.isEmpty() && !marks.isEmpty() && marks.getLast().offset() < branch.end()) {
-      // The last writes have no timestamp, because they are ongoing or the server crashed. Use the
-      // file's mtime.
+      // The last writes have no timestamp, either because the server is still writing or because it
+      // crashed. Give them the modification time of the last segment.
       long modified =
           Files.getLastModifiedTime(branch.path().resolve(branch.segments().getLast().fileName()))
               .toMillis();
@@ -36,8 +40,9 @@ record ServerTimes(DirectoryBranch branch) {
   }
 
   /**
-   * Derives timestamps from ledger checkpoints, for data written by an earlier release. Masters of
-   * those releases wrote a checkpoint within a second of each write.
+   * Derives timestamps from the ledger's checkpoints. This covers data from earlier Millrace
+   * releases, which is not in the {@code times} file. In those releases, a master wrote a
+   * checkpoint within a second of each write.
    */
   private List<TimeMark> marksOfLedger(long upTo) {
     ReplicationHistory history = branch.inspector().history();

@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The file {@code shards} in the backup of a cluster: one line for each subdirectory.
+ * Reads and writes the file {@code shards} in the backup of a cluster. Each {@link Shard} has its
+ * own subdirectory in the backup, and one line in this file:
  *
  * <pre>
  *   name  absent-until  gone-since  node-id,node-id
@@ -31,8 +32,10 @@ public final class ShardList {
   /**
    * A master with its replicas. Times are in Unix milliseconds.
    *
-   * @param absentUntil the last time the cluster was seen without this shard; 0 if never
-   * @param goneSince when the shard was first seen without slots; 0 while it has slots
+   * @param absentUntil when the backup last saw the cluster before this shard joined; 0 if the
+   *     shard was there from the start
+   * @param goneSince when the backup first saw that the shard had no slots left; 0 while it has
+   *     slots
    */
   public record Shard(String name, long absentUntil, long goneSince, Set<String> nodes) {
     /** Whether the shard has left the cluster. */
@@ -55,8 +58,9 @@ public final class ShardList {
   }
 
   /**
-   * Returns a note for each time a different cluster took over the backup, up to the given time.
-   * That happens, for example, after a restore into a new cluster.
+   * Returns one message for each switch of the backup to a different cluster, up to the given time.
+   * For example, an operator restores into a new cluster and then backs that cluster up to the same
+   * place.
    */
   public static List<String> replacementsUpTo(Location backup, long millis) throws IOException {
     return Objects.requireNonNullElse(backup.text(REPLACED), "")

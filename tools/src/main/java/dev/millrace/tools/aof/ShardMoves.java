@@ -19,14 +19,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard's slot migration state at a {@link RestorePoint}, derived from its marker keys ({@link
- * CopyMarks}) and MIGRATE commands. Each time is the latest at which the event could have happened,
- * by that shard's clock.
+ * The state of one shard's slot migrations at a {@link RestorePoint}. It is derived from MIGRATE
+ * commands and from marker keys ({@link CopyMarks}). A marker key says that the shard's keys in
+ * some slots are only copies of another shard's keys.
+ *
+ * <p>All times come from this shard's clock. They are upper bounds: an event may have happened
+ * earlier than its time, but not later.
  *
  * <p>Owned by: one thread.
  */
 final class ShardMoves {
-  /** The assumed maximum clock skew. Events further apart can be ordered across shards. */
+  /**
+   * The most by which the clocks of two shards are assumed to differ. The order of two events on
+   * different shards is known only if their times are further apart than this.
+   */
   static final long CLOCK_SKEW_MILLIS = 5000;
 
   private static final byte[] MSET = ascii("mset");
@@ -41,10 +47,11 @@ final class ShardMoves {
   enum Event {
     NONE,
     /**
-     * The slot's keys were marked as copies, because an import began or the shard lost the slot.
+     * The shard marked its keys in the slot as copies of another shard's keys. It does so when it
+     * starts to import the slot, and when it loses the slot.
      */
     MARKED,
-    /** The shard became the owner of a slot that it had held as a copy. */
+    /** The shard became the owner of the slot, so its keys in the slot are no longer copies. */
     TAKEN_OVER,
     /** The shard deleted its copy of the slot's keys. */
     DISCARDED,
@@ -70,8 +77,8 @@ final class ShardMoves {
   /**
    * Scans the base snapshot and the replication stream for migration events.
    *
-   * @param isAlone whether this is the only shard being restored, in which case only marker keys
-   *     matter
+   * @param isAlone whether this is the only shard being restored. If so, the scan can skip the
+   *     parts of the stream in which no marker key exists
    */
   ShardMoves(RestorePoint point, StreamKeys stream, boolean isAlone) throws IOException {
     this.point = point;
@@ -99,8 +106,8 @@ final class ShardMoves {
 
   private void take(Request request, long millis) {
     if (request.is(0, PING)) {
-      // Do not overwrite the transaction's migration label: a later PING may be a long command's
-      // checksum.
+      // A PING labels a transaction as part of a migration. Keep the first label until EXEC,
+      // because a later PING may just carry the checksum of a long command.
       label = label == null ? MigrationLabel.of(request) : label;
     } else if (request.is(0, EXEC)) {
       label = null;
@@ -155,13 +162,13 @@ final class ShardMoves {
     int slot = slot(request, key);
     writeMillis[slot] = millis;
     if (label != MigrationLabel.OUT) {
-      // Treat imported writes as copies even without a marker key, because an import continues
-      // briefly after FLUSHALL deletes its markers.
+      // If a slot import made this write, treat the slot's keys as copies even without a marker
+      // key. FLUSHALL deletes the marker keys, but the import continues briefly afterwards.
       copies.set(slot, label == MigrationLabel.IN);
     }
     if (request.is(0, RESTORE_ASKING)) {
-      // SETSLOT IMPORTING deleted this slot's old copy. Unmark only this slot, not the marker's
-      // whole range.
+      // MIGRATE delivered this key, so the slot no longer holds copies: SETSLOT IMPORTING has
+      // deleted them. Unmark only this slot, and leave the rest of the marker's range marked.
       marks.values().forEach(slots -> slots.clear(slot));
       note(slot, Event.KEY_ARRIVED, millis);
     } else if (label == MigrationLabel.OUT && request.is(0, DEL)) {
@@ -179,8 +186,8 @@ final class ShardMoves {
   }
 
   /**
-   * Finds the slot copies that this shard later took over unchanged. Reads past the restore point
-   * until every copy is decided or the intact data ends.
+   * Finds the slots for which {@link #isFinalCopy} is true, by reading the stream after the restore
+   * point. Stops when the answer is known for every copied slot, or when the intact data ends.
    */
   private void findFinalCopies() {
     BitSet unchanged = (BitSet) copies.clone();
@@ -200,7 +207,8 @@ final class ShardMoves {
         }
       }
     } catch (IOException corruptAfterThePoint) {
-      // Leave the remaining slot copies unconfirmed. A restore that needs them will fail.
+      // Stop reading. The remaining copies do not count as final, so a restore that needs them will
+      // fail.
     }
   }
 
@@ -271,8 +279,8 @@ final class ShardMoves {
   }
 
   /**
-   * Whether the shard later took ownership of its copy of a slot, unchanged since the restore
-   * point.
+   * Whether this shard's copy of the slot was already complete at the restore point. It was
+   * complete if the shard later became the slot's owner, with no write to the slot in between.
    */
   boolean isFinalCopy(int slot) {
     return finalCopies.get(slot);
@@ -298,8 +306,8 @@ final class ShardMoves {
   }
 
   /**
-   * Converts each offset to the time by which it was written. Offsets must be queried in ascending
-   * order.
+   * Maps an offset to the latest time at which it can have been written. Offsets must be queried in
+   * ascending order.
    */
   private final class Times {
     private final Iterator<TimeMark> later;

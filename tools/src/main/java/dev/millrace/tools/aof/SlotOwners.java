@@ -6,9 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides from which shards a slot is restored. Normally a shard's keys are restored unless they
- * are marked as migration copies. During a slot handoff, both shards or neither may be marked,
- * which needs extra rules. While MIGRATE moves a slot, two shards each own some of its keys.
+ * Decides which shards supply the keys of a slot in a restore. Normally, all keys of a shard are
+ * restored, except those marked as copies of another shard's keys.
+ *
+ * <p>A migration adds two special cases. While a slot changes owner, its keys may be marked as
+ * copies on both shards, or on neither. While MIGRATE moves a slot key by key, each of the two
+ * shards owns some of the keys.
  */
 final class SlotOwners {
   private SlotOwners() {}
@@ -30,7 +33,8 @@ final class SlotOwners {
     if (!owners.isEmpty()) {
       return owners;
     }
-    // Use a copy that stayed unchanged until the handoff, because it equals what the source served.
+    // No owner has keys in the slot. Fall back to a copy that did not change again before its shard
+    // took over the slot. Such a copy equals what the previous owner served.
     if (shards.stream().anyMatch(shard -> shard.isFinalCopy(slot))) {
       return holders.stream().filter(holder -> holder.isFinalCopy(slot)).toList();
     }
@@ -39,7 +43,8 @@ final class SlotOwners {
         requireNoHandoff(holder, slot, shards);
       }
     }
-    // The owner has no key in the slot, and the copies are out of date.
+    // Restore the slot as empty. Its owner has no keys in it, and the copies on other shards are
+    // out of date.
     return List.of();
   }
 
@@ -47,7 +52,10 @@ final class SlotOwners {
     return shard.event(slot) == Event.TAKEN_OVER || shard.event(slot) == Event.KEY_ARRIVED;
   }
 
-  /** Whether another shard has taken over the slot without {@code holder} knowing yet. */
+  /**
+   * Whether {@code holder} has lost the slot to another shard, but had not yet learned of that at
+   * the restore point.
+   */
   private static boolean isSuperseded(
       ShardMoves holder, int slot, List<ShardMoves> shards, List<ShardMoves> holders)
       throws IOException {
@@ -59,8 +67,9 @@ final class SlotOwners {
         if (holder.writeMillis(slot) <= handoff) {
           return true;
         }
-        // This is a conflict only if the other shard has keys too. If not, the empty slot may have
-        // moved back, which the replication stream does not record.
+        // The holder wrote to the slot after the other shard took it over. That is a conflict only
+        // if the other shard has keys in the slot too. Otherwise the slot may have moved back while
+        // it was empty, which leaves no trace in the replication stream.
         if (holders.contains(other)) {
           throw new IOException(
               "both "

@@ -37,8 +37,8 @@ record StreamRange(Branch branch, long from, long to) {
   }
 
   /**
-   * The offset at which decoding starts: the first segment's start, which is a known command
-   * boundary.
+   * Returns the offset at which decoding starts. This is the start of the range's first segment,
+   * because a segment always starts at a command boundary.
    */
   long start() {
     return segments().getFirst().start();
@@ -88,8 +88,9 @@ record StreamRange(Branch branch, long from, long to) {
   }
 
   /**
-   * The database that is selected at {@link #start}. The segments of a replica or a backup need not
-   * begin with SELECT, so this searches backwards, as far as the nearest base.
+   * Returns the database that is selected at {@link #start}. On a replica or in a backup, a segment
+   * does not always begin with SELECT. This method therefore searches backwards for the last
+   * SELECT. If it reaches a base snapshot first, it uses the database recorded there.
    */
   int databaseAtStart(CommandTable commands, LongConsumer progress) throws IOException {
     long at = start();

@@ -41,9 +41,9 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Returns a note for each break in the backup's history, up to {@code last}. There are two kinds.
-   * An unrelated dataset replaced the data, as after an empty restart or a restore. Or the master
-   * went back to an earlier offset.
+   * Returns a message for each break in the backup's history, up to the branch {@code last}. In one
+   * kind of break, an unrelated dataset replaced the data, for example after a restore or a restart
+   * without data. In the other kind, the master went back to an earlier offset.
    */
   public List<String> replacementsUpTo(Branch last) throws IOException {
     List<String> lines = new ArrayList<>();
@@ -72,8 +72,8 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Returns the earliest timestamp for which a restore by time selects this {@link Branch}; null if
-   * there is none.
+   * Returns the first timestamp of the {@link Branch} after the earlier branches ended, or null if
+   * there is none. {@link #atTime} selects the branch from that time on.
    */
   public @Nullable TimeMark firstMarkOf(Branch branch) throws IOException {
     return branch.times().firstAfter(latestMillis(branches.subList(0, branches.indexOf(branch))));
@@ -89,8 +89,8 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Returns the restore point for a time. If two masters were active then, uses the newer master's
-   * data.
+   * Returns the restore point for a time. If an old and a new master were both active at that time,
+   * the new master's data is used.
    */
   public RestorePoint atTime(long millis) throws IOException {
     Branch chosen = branches.getFirst();

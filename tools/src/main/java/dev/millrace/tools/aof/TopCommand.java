@@ -55,7 +55,8 @@ final class TopCommand implements Callable<Integer> {
       List<StreamRange> ranges = period.rangesIn(location.timelines(), notes::add);
       WriteCounts counts = new WriteCounts();
       counts.add(ranges, report::progress);
-      // Collect the notes again, because verifying the segments can add new ones.
+      // Reading the ranges verified their segments, which can produce new notes for the user. Add
+      // those to the report.
       for (StreamRange range : ranges) {
         for (String note : range.branch().notes()) {
           String line = range.branch().address() + ": " + note;

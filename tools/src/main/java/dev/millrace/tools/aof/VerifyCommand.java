@@ -89,7 +89,8 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     try {
-      // Also read the timestamps, to verify the bucket objects that hold no stream bytes.
+      // Read all timestamps too. Some objects in a bucket hold only timestamps, so the loops above
+      // have not verified them.
       branch.times().from(0).forEachRemaining(_ -> {});
     } catch (IOException | UncheckedIOException e) {
       problems.add(FileTrouble.of(e));

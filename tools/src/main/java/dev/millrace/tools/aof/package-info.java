@@ -1,8 +1,10 @@
 /**
  * The commands that read an AOF or a backup without a server: {@code aof}, {@code history} and
- * {@code restore}. They read from a {@code Location}, which is a directory or a bucket. Each shard
- * has a {@code Timeline} there: a list of {@code Branch}es, each of which is one unbroken
- * replication history.
+ * {@code restore}.
+ *
+ * <p>They read from a {@code Location}, which is a directory or a bucket. A location holds one
+ * {@code Timeline} per shard. A timeline is a list of {@code Branch}es, and a branch is one
+ * unbroken replication history.
  */
 @NullMarked
 package dev.millrace.tools.aof;

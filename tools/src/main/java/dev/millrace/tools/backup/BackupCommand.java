@@ -179,7 +179,7 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  /** A request that needs a master. */
+  /** A query to the servers that throws {@link NoMasterException} while there is no master. */
   @FunctionalInterface
   private interface Lookup<T> {
     T run() throws IOException;

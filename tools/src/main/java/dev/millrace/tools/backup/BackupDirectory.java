@@ -156,8 +156,9 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   }
 
   /**
-   * Renames the current AOF directory away and moves the new one into its place. After a crash
-   * between the two renames, the next run continues from the old directory.
+   * Makes the newly written AOF directory the current one. It first renames the old directory, and
+   * then gives the new directory the default name. After a crash between the two renames, the next
+   * run continues from the old directory.
    */
   private void install() throws IOException {
     if (Files.exists(current())) {

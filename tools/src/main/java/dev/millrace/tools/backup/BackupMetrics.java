@@ -72,8 +72,8 @@ final class BackupMetrics implements AutoCloseable {
   }
 
   /**
-   * Renders the metrics. If a shard has stored nothing yet, its lag is measured from startup, so
-   * that a missing first snapshot raises an alert.
+   * Renders the metrics. If a shard has stored nothing yet, its lag is the time since this process
+   * started. A lag alert therefore also fires if the first snapshot never arrives.
    */
   private String text(long nowMillis) throws IOException {
     Map<String, Long> lags = new TreeMap<>();

@@ -9,9 +9,10 @@ import java.util.concurrent.CountDownLatch;
 /**
  * The settings shared by the backups of all shards.
  *
- * @param once whether to end when caught up, and to fail instead of retrying
+ * @param once whether {@code --once} was given: a backup then ends when it has caught up, and fails
+ *     instead of retrying
  * @param compress whether to offer zstd to the servers
- * @param stop counted down to stop the backups
+ * @param stop the latch that stops all backups when it is counted down
  */
 record BackupPlan(
     Login login, RetentionOptions retention, boolean once, boolean compress, CountDownLatch stop) {

@@ -51,8 +51,10 @@ interface BackupTarget extends AutoCloseable {
   void dropHeldPart();
 
   /**
-   * Starts a new backup history with the dataset as its first base snapshot. For {@code ownFrom},
-   * see {@link Branch#ownFrom}.
+   * Starts a new backup history with the dataset as its first base snapshot.
+   *
+   * @param ownFrom the offset at which the new history diverges from the previous one; see {@link
+   *     Branch#ownFrom}
    */
   void begin(ReplicationId id, long offset, long ownFrom, NewBase.Dataset dataset)
       throws IOException;
@@ -88,10 +90,12 @@ interface BackupTarget extends AutoCloseable {
   void close() throws IOException;
 
   /**
-   * Returns the last known timestamp for a stream that starts at this offset. Only later timestamps
-   * are fetched from the master. A new backup history starts at the time when the previous history
-   * ended. Earlier idle time is ignored, because the master may have restarted from an older copy
-   * of its data.
+   * Returns the last timestamp that the backup has up to this offset. The caller fetches only later
+   * timestamps from the master.
+   *
+   * <p>A new backup history has no timestamps yet, so it gets the time at which the previous
+   * history ended. The master may report that it was already idle at this offset before then. That
+   * is ignored, because the master may have restarted from an older copy of its data.
    *
    * @param continued whether the stream continues the newest backup history
    */

@@ -54,13 +54,15 @@ final class BaseRenewal implements AutoCloseable {
   }
 
   /**
-   * Requests a base snapshot if one is due. Reading of the replication stream pauses until the
-   * server reports the snapshot's offset, because a segment must begin at that offset.
+   * Requests a base snapshot if one is due. Blocks until the server reports the snapshot's offset,
+   * so the caller reads nothing from the replication stream meanwhile. That is intended: a segment
+   * must begin at that offset, so the backup must not read past it first.
    */
   void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse)
       throws IOException {
     long now = System.currentTimeMillis();
-    // On a slow link, back-to-back snapshots would keep the backup from catching up.
+    // Take no snapshot while more than a segment of received data is waiting to be stored. On a
+    // slow link, back-to-back snapshots would keep the backup from catching up.
     boolean isBehind = writer.received() - writer.committed() > BranchWriter.SEGMENT_BYTES;
     if (download != null || now < notBeforeMillis || isBehind) {
       return;
@@ -135,8 +137,8 @@ final class BaseRenewal implements AutoCloseable {
     }
     try {
       if (ready.file.state() == Future.State.FAILED) {
-        // Resuming a download costs the master no new snapshot, so retry soon. Keep the long delay
-        // if the master has just refused to resume.
+        // Retry soon if the download can be resumed, because the master then needs no new snapshot.
+        // But keep the long delay if the master refused to resume in this attempt.
         BasePart held = target.heldPart();
         if (held != null && (offered == null || offered.base().equals(held.base()))) {
           notBeforeMillis = System.currentTimeMillis() + RESUME_MILLIS;

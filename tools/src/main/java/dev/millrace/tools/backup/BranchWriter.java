@@ -83,7 +83,8 @@ abstract class BranchWriter implements AutoCloseable {
     }
     write(segmentFile(), ByteBuffer.wrap(bytes, from, length - from));
     written += length - from;
-    // Advance only after the write, so that a failed write is never committed.
+    // Advance unitEnd only after the write has succeeded. Otherwise commit() could include bytes
+    // that were never written.
     unitEnd = lastEnd;
   }
 

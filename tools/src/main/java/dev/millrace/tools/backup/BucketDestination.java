@@ -163,7 +163,8 @@ final class BucketDestination implements Destination {
   @Override
   public void saveShards(List<ShardList.Shard> list) throws IOException {
     String before = storedShards().version;
-    // Invalidate the cache, so that the list is read again after a failure.
+    // Clear the cached list first. If the write below fails, the next call then reads the list from
+    // the bucket again.
     shards = null;
     String version = bucket.replace(ShardList.FILE, before, ShardList.encode(list));
     if (version == null) {

@@ -9,9 +9,10 @@ import java.util.random.RandomGenerator;
  * The settings shared by all shard writers of a bucket.
  *
  * @param uploadEvery how often the newest bytes are uploaded
- * @param deleteAfter how long objects stay after the catalog has dropped them
- * @param spoolBytesMax the per-shard limit on pending uploads, excluding the open segment
- * @param random thread-safe
+ * @param deleteAfter how long an object is kept after it has been removed from the catalog
+ * @param spoolBytesMax how many bytes of one shard may wait for upload, not counting the open
+ *     segment
+ * @param random the random number generator, which must be thread-safe
  */
 record BucketSettings(
     Duration uploadEvery,

@@ -118,8 +118,8 @@ final class BucketTarget implements BackupTarget {
   }
 
   /**
-   * Checks periodically that no other writer has taken over. Incremental uploads cannot detect a
-   * takeover, because they are unconditional PUTs.
+   * Checks periodically that no other writer has taken over the backup. The incremental uploads
+   * would not reveal a takeover: they are unconditional PUTs, so they would still succeed.
    */
   private boolean checkOwner() throws IOException {
     if (Math.abs(clock.millis() - ownerCheckedMillis) < OWNER_CHECK_MILLIS) {
@@ -198,16 +198,18 @@ final class BucketTarget implements BackupTarget {
   }
 
   /**
-   * Creates the upload of a base snapshot. {@code adoption} is called to add the uploaded file to
-   * the backup, and returns whether it did.
+   * Creates the upload of a base snapshot.
+   *
+   * @param adoption a callback that tries to add the uploaded file to the backup, and returns true
+   *     on success
    */
   private NewBase newBase(long offset, Predicate<StoredFile> adoption) {
     TimeMark taken = new TimeMark(offset, clock.millis(), TimeMark.Origin.RECEIPT);
     int number = ++bases;
     Supplier<BaseUpload> fresh = () -> new BaseUpload(catalog.contents(), number, taken, report);
     return new NewBase() {
-      // The upload to discard on close. Null if the upload is kept for resuming or has been added
-      // to the backup.
+      // The upload that close() must discard. It is null if the upload is kept so that it can be
+      // resumed, or if it has been added to the backup.
       private @Nullable BaseUpload own;
 
       @Override
@@ -289,7 +291,10 @@ final class BucketTarget implements BackupTarget {
     }
   }
 
-  /** Also deletes expired objects, because a {@code --once} run has no other chance to. */
+  /**
+   * Finishes the pending uploads, and deletes the obsolete objects whose grace period is over. A
+   * {@code --once} run has no other opportunity to delete them.
+   */
   @Override
   public void close() throws IOException {
     closed.countDown();

@@ -73,8 +73,8 @@ final class BucketWriter extends BranchWriter {
   }
 
   /**
-   * Queues an upload of the new data if one is due. While other uploads are pending, the data is
-   * left for a later, larger upload.
+   * Queues an upload of the new data if the upload interval has passed. If other uploads are still
+   * pending, the new data waits and becomes part of a later, larger upload.
    */
   @Override
   void commit(List<TimeMark> newMarks) {

@@ -18,14 +18,15 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Keeps a backup's {@link ShardList} up to date. A shard keeps its subdirectory through failovers,
- * because its nodes are remembered.
+ * Keeps a backup's {@link ShardList} up to date. The list stores the node IDs of each shard. After
+ * a failover, the new master is recognized by its ID, so the shard keeps its subdirectory.
  *
  * <p>Owned by: the thread that supervises the shards.
  */
 final class ClusterShards {
   /**
-   * If two updates are further apart than this, a node could have failed and returned unnoticed.
+   * The longest time between two calls of {@link #update} that still counts as continuous
+   * monitoring. During a longer gap, a node could fail and come back unnoticed.
    */
   private static final long WATCHED_MILLIS_MAX = 10_000;
 
@@ -59,8 +60,8 @@ final class ClusterShards {
   }
 
   /**
-   * Whether the nodes belong to a different cluster: the backup has shards, but no current shard
-   * contains any of the nodes.
+   * Whether the nodes belong to a different cluster than the one in the backup. That is the case if
+   * the backup has shards, but none of the nodes is in one of its current shards.
    */
   boolean isAnotherCluster(List<Node> nodes) throws IOException {
     List<Shard> shards = destination.shards();
@@ -73,7 +74,10 @@ final class ClusterShards {
     return nodes.stream().map(Node::id).collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Records the shards that these nodes form, and returns their masters by the shards' names. */
+  /**
+   * Groups the nodes into shards and saves the shard list. Returns a map from each shard's name to
+   * its master.
+   */
   Map<String, Node> update(List<Node> nodes, long nowMillis) throws IOException {
     List<Shard> before = destination.shards();
     List<Shard> unmatched = new ArrayList<>(before);
@@ -123,8 +127,9 @@ final class ClusterShards {
   }
 
   /**
-   * Whether a shard that just lost its slots migrated them rather than failed: the last update is
-   * recent, and all the shard's nodes are still up.
+   * Whether a shard that has just lost its slots gave them away by migration. The alternative is
+   * that the shard failed. A migration is assumed if all of the shard's nodes are up and the
+   * previous {@link #update} was recent.
    */
   private boolean hasHandedOver(Shard shard, List<Node> nodes, long nowMillis) {
     return nowMillis - updatedMillis <= WATCHED_MILLIS_MAX
@@ -132,8 +137,9 @@ final class ClusterShards {
   }
 
   /**
-   * Returns the last time at which this run or an earlier run knew the shard list to be complete,
-   * or 0 if never.
+   * Returns the last time at which the shard list was known to be complete, or 0 if it never was.
+   * This is the time of the previous {@link #update}. After a restart, it is the earliest time at
+   * which the backup of a current shard ends.
    */
   private long lastSeenMillis(List<Shard> shards) throws IOException {
     if (updatedMillis != 0) {

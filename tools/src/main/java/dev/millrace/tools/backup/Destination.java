@@ -25,8 +25,8 @@ interface Destination extends Closeable {
   }
 
   /**
-   * Decides how to treat another active writer (see {@link Contention}). Throws if this process
-   * must not write at all.
+   * Decides what to do if another process is already writing the backup (see {@link Contention}).
+   * Throws if this process is not allowed to write the backup at all.
    */
   @FunctionalInterface
   interface Admission {

@@ -27,16 +27,18 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * Appends the replication stream to a backup in a directory. Only the last segment and its index
- * file are appended to. The manifest is rewritten whole, and a restore does not need it. The write
- * order is:
+ * Appends the replication stream to a backup in a directory. Each segment has an index file with
+ * its checksums. Only the last segment and its index grow. The manifest is rewritten as a whole,
+ * and a restore does not need it. The writes happen in this order:
  *
- * <pre>
- * 1. write the bytes, fsync       crash: bytes without a checksum, which the next run truncates
- * 2. append their checksum, fsync from here on they are part of the backup
- * 3. create the next index        crash: an empty last segment
- * 4. seal the previous index      so that a missing next segment can be detected in a copy
- * </pre>
+ * <ol>
+ *   <li>Write the bytes and fsync them. A crash now leaves bytes without a checksum, which the next
+ *       run truncates.
+ *   <li>Append their checksum to the index and fsync it. The bytes are now part of the backup.
+ *   <li>To start a new segment, create its index. A crash now leaves an empty last segment.
+ *   <li>Seal the previous index. The seal says that another segment follows, so a reader notices if
+ *       a copy of the backup lacks that segment.
+ * </ol>
  *
  * <p>Owned by: one thread.
  */

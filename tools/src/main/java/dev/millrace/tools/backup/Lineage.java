@@ -17,15 +17,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the dataset of a deployment.
+ * Identifies the dataset on the running servers, so that it can be compared with the dataset in a
+ * backup.
  *
  * @param ids the cluster's node IDs; empty outside a cluster
  * @param history the master's replication history; null for a cluster
  */
 record Lineage(Set<String> ids, @Nullable ServerHistory history) {
   /**
-   * The longest period of writes that a failover is assumed to lose. A server that diverged from
-   * the backup earlier than that is treated as a separate copy.
+   * A failover is assumed to lose at most this many milliseconds of writes. If the backup has more
+   * than that after the point where a server diverged, the server is treated as a separate copy of
+   * the dataset.
    */
   private static final long LOST_MILLIS_MAX = 60_000;
 
@@ -33,7 +35,8 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
     InfoText info = server.info("replication");
     Map<String, Long> validUpTo = new HashMap<>(ServerHistory.of(server, info).validUpTo());
     if (info.text("role").equals("slave")) {
-      // A replica has not diverged, however far behind it is.
+      // A replica that lags behind the backup has not diverged from it. So treat the replica's
+      // current replication ID as valid at every offset.
       validUpTo.put(info.text("master_replid"), Long.MAX_VALUE);
     }
     return new Lineage(Set.of(), new ServerHistory(validUpTo));
@@ -56,8 +59,9 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
   }
 
   /**
-   * Whether the servers' data continues where the backup of a dataset ends. The dataset is given by
-   * its replication IDs or node IDs.
+   * Whether the running servers continue a dataset from the point where its backup ends.
+   *
+   * @param dataset the replication IDs or cluster node IDs that identify that dataset in the backup
    */
   boolean continues(Location backup, List<String> dataset) throws IOException {
     if (history == null || !backup.shards().isEmpty()) {

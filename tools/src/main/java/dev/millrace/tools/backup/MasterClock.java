@@ -16,10 +16,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps the master's replication offsets to timestamps, using a separate connection. A Millrace
- * master reports its recorded timestamps through MILLRACE TIMES. This class also samples the
- * server's current offset and clock. Samples are the only source for a stock Redis, and they prove
- * that an idle master had no writes.
+ * Finds out when the master wrote each replication offset, using a separate connection.
+ *
+ * <p>There are two sources. A Millrace master records timestamps itself, and reports them through
+ * MILLRACE TIMES. This class also takes samples: it reads the server's current offset together with
+ * its clock. For a stock Redis, samples are the only source. For any master, two samples with the
+ * same offset prove that nothing was written between them.
  *
  * <p>Owned by: one thread.
  */
@@ -101,8 +103,8 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Queues the timestamps that the server recorded up to the sample. Returns false if the queue
-   * fills up first.
+   * Fetches timestamps with MILLRACE TIMES and queues those that are not later than {@code sample}.
+   * Returns false if the queue fills up before all of them are read.
    */
   private boolean readRecorded(RespConnection server, TimeMark sample) throws IOException {
     while (waiting.size() < WAITING_MAX) {
@@ -134,9 +136,12 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Adds a timestamp that the server recorded. Timestamps recorded while the server was a replica
-   * are useful, because they date the last writes before a failover. Such a timestamp is ignored if
-   * it follows a gap, because the replica may have been disconnected.
+   * Adds a timestamp that the server recorded.
+   *
+   * <p>The server may have recorded it while it was still a replica. Such a timestamp is useful,
+   * because it tells when the last writes before a failover happened. But it is used only if it
+   * closely follows the previous timestamp. After a longer gap, the replica may have been
+   * disconnected and received the writes late.
    */
   void addRecorded(TimeMark mark) {
     long pauseMillis = mark.millis() - last.millis();
@@ -165,7 +170,7 @@ final class MasterClock implements AutoCloseable {
     add(sample);
   }
 
-  /** Queues the most recently skipped sample, if there is one. */
+  /** Queues the last sample that {@link #addSample} skipped, if there is one. */
   void keepSkipped() {
     if (skipped != null) {
       add(skipped);

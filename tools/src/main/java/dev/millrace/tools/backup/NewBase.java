@@ -17,9 +17,9 @@ interface NewBase extends AutoCloseable {
     void writeTo(OutputStream out) throws IOException;
 
     /**
-     * Returns the position in the RDB file from which the master sends, or null if the transfer is
-     * not resumable. {@link #writeTo} writes only the bytes from that position on. If a resumable
-     * transfer breaks, the target keeps the partial file.
+     * Returns the position in the RDB file at which this transfer starts, or null if the transfer
+     * is not resumable. {@link #writeTo} writes only the bytes from that position on. If a
+     * resumable transfer breaks, the {@link BackupTarget} keeps the bytes received so far.
      */
     default @Nullable BasePart start() {
       return null;

@@ -2,7 +2,9 @@ package dev.millrace.tools.backup;
 
 import java.io.IOException;
 
-/** The Sentinels, voters or cluster nodes reply, but know no master yet. */
+/**
+ * Thrown when the Sentinels, voters or cluster nodes are reachable but do not know of a master yet.
+ */
 final class NoMasterException extends IOException {
   NoMasterException(String message) {
     super(message);

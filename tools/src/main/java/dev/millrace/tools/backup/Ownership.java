@@ -10,16 +10,16 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Decides whether a deployment may write to a backup, and records the deployment as the {@link
- * BackupOwner}. Replication IDs alone do not identify a deployment, because they change after a
- * restore or a restart without data.
+ * Decides whether a deployment (the servers being backed up) may write to a backup, and records it
+ * as the {@link BackupOwner}. A deployment is identified by its name or its addresses. Replication
+ * IDs alone are not enough, because they change after a restore or a restart without data.
  *
  * <p>Owned by: the thread that supervises the shards.
  */
 final class Ownership {
   /**
-   * Queries the servers for their dataset's identity. Needed only if the deployment's name and
-   * addresses do not settle who owns the backup.
+   * Asks the servers which dataset they hold. This is needed only if the deployment's name and
+   * addresses do not show that it owns the backup.
    */
   @FunctionalInterface
   interface Servers {
@@ -27,8 +27,11 @@ final class Ownership {
   }
 
   /**
-   * An ownership decision: the owner to record, how to treat another writer, and the warning for
-   * the operator.
+   * The result of the ownership check.
+   *
+   * @param owner the owner to record in the backup
+   * @param contention what to do if another process is writing the backup
+   * @param warning a message for the operator; empty if there is none
    */
   private record Claim(BackupOwner owner, Contention contention, String warning) {}
 
@@ -38,8 +41,10 @@ final class Ownership {
   private final Servers servers;
 
   /**
-   * Creates the ownership check. {@code consent} is the value of --replace-deployment: the owner
-   * that may be replaced, or empty.
+   * Creates the ownership check.
+   *
+   * @param consent the current owner that the operator has agreed to replace, as given in {@code
+   *     --replace-deployment}; empty without that option
    */
   Ownership(Destination destination, BackupOwner own, String consent, Servers servers) {
     this.destination = destination;
@@ -49,8 +54,8 @@ final class Ownership {
   }
 
   /**
-   * Acquires exclusive write access and records the owner. If this deployment is refused, it holds
-   * the lease or lock only briefly, if at all.
+   * Acquires exclusive write access and records the owner. Throws if this deployment may not write
+   * to the backup. In that case, the lease or lock is either never taken or held only briefly.
    */
   void acquire(boolean mayStandBy, Consumer<String> report)
       throws IOException, InterruptedException {
@@ -58,7 +63,8 @@ final class Ownership {
       Contention contention = claim().contention;
       return contention == Contention.STAND_BY && !mayStandBy ? Contention.FAIL : contention;
     });
-    // Decide again, because the previous writer may have changed the backup during the wait.
+    // Check the ownership again. The previous writer may have changed the backup while we waited
+    // for write access.
     Claim claim = claim();
     destination.save("", BackupOwner.FILE, claim.owner.text());
     if (!claim.warning.isEmpty()) {
@@ -94,7 +100,8 @@ final class Ownership {
                 .formatted(destination, own.label()));
       }
     } else if (isUnnamed) {
-      // Nothing is stored yet, so replace the recorded owner, whose address may have been a typo.
+      // The backup holds no data yet, so simply replace the recorded owner. An earlier run may have
+      // recorded a mistyped address.
       return new Claim(own, Contention.STAND_BY, "");
     }
     throw new FatalBackupException(
@@ -103,7 +110,8 @@ final class Ownership {
   }
 
   private Claim takeOver(BackupOwner recorded) throws IOException {
-    // Check that our servers are reachable before displacing the current writer.
+    // This call throws if our servers are unreachable. In that case, we must not take the backup
+    // away from its current writer.
     var _ = servers.lineage();
     return new Claim(
         own,

@@ -38,8 +38,8 @@ final class PartialUpload {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-      // The flag stays set if the write throws, because it is then unknown which bytes were
-      // uploaded.
+      // If the write throws, we do not know which bytes were uploaded. isWriting then stays true,
+      // which makes receive() discard the upload.
       isWriting = true;
       upload.write(bytes, offset, length);
       isWriting = false;

@@ -49,8 +49,8 @@ final class ReplicationLink implements AutoCloseable {
   /**
    * The reply to PSYNC.
    *
-   * @param full whether a dataset comes first
-   * @param offset where the stream begins
+   * @param full true for a full sync, false for a partial resync
+   * @param offset the offset from which the master will send the replication stream
    */
   record Sync(boolean full, ReplicationId id, long offset) {}
 
@@ -109,9 +109,9 @@ final class ReplicationLink implements AutoCloseable {
       configure("capa", "eof");
     }
     configure("capa", "psync2");
-    // Offer zstd only to Millrace, the only server that accepts REPLCONF sync-less. Valkey keeps
-    // its compressed frames open, so their checksum could fail after the data is already in the
-    // backup.
+    // Offer zstd only to Millrace. We recognize Millrace by REPLCONF sync-less, which no other
+    // server accepts. Valkey keeps its compressed frames open, and a frame's checksum comes at its
+    // end. So we could store corrupt data before the checksum reveals it.
     if (compress && configure("sync-less", "0")) {
       configure("capa", "zstd");
       configure("capa", "millrace");
@@ -170,8 +170,8 @@ final class ReplicationLink implements AutoCloseable {
       throw e;
     }
     BasePart start = BasePart.announcedBy(first, sync.offset(), offered);
-    // Send keepalives only if the transfer is resumable. Other masters close the socket early, and
-    // a keepalive would then cause a TCP reset.
+    // On an RDB-only link, send keepalives only if the transfer is resumable. A master that cannot
+    // resume closes the socket early, and a keepalive would then cause a TCP reset.
     if (isDatasetOnly && start != null) {
       keepAlive();
     }
@@ -197,8 +197,9 @@ final class ReplicationLink implements AutoCloseable {
     Payload payload = new Payload(header, pulse, start == null ? mode::disklessTimedOut : () -> {});
 
     try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-      // For a resumable transfer, the header says whether the data is compressed. Detection by
-      // content is unsafe, because the middle of an RDB can look like a compression header.
+      // In a resumable transfer, a "$EOF:" header means that the data is compressed. Do not guess
+      // from the first bytes: the transfer may start in the middle of an RDB, where any bytes can
+      // look like a compression header.
       ReadableByteChannel rdb =
           start == null
               ? decoded
@@ -218,7 +219,8 @@ final class ReplicationLink implements AutoCloseable {
     private long readNanos = System.nanoTime();
     private long left;
 
-    // The last bytes are held back until it is clear that they are not the end mark.
+    // The number of received bytes that are still in the buffer. They are held back from the caller
+    // until it is clear that they are not the EOF mark.
     private int held;
     private long longestPauseNanos;
 

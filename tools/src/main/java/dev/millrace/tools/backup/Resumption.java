@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position from which a backup can resume by partial resync: the backup's end, or the point
- * where it diverged from the master.
+ * The position from which a backup can resume with a partial resync. Normally this is the end of
+ * the backup. If the backup has diverged from the master, it is the divergence point.
  *
  * @param id the replication ID to send in PSYNC
  * @param divergence the point at which a new backup history must start; null if the current history

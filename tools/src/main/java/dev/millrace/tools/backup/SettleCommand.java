@@ -15,8 +15,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code millrace backup settle}: records the operator's confirmation that a {@link LostShard} is
- * no longer needed.
+ * {@code millrace backup settle}: records that a shard which has left the cluster (a {@link
+ * LostShard}) is no longer needed. A restore to a later time then omits that shard without an
+ * error.
  */
 @Command(
     name = "settle",
@@ -69,7 +70,7 @@ public final class SettleCommand implements Callable<Integer> {
       }
       long since =
           drained ? shard.goneSince() : Math.max(shard.goneSince(), System.currentTimeMillis());
-      // Running the command again must not change the recorded time.
+      // If the shard is already settled, keep the time that the earlier run recorded.
       if (LostShard.isSettled(destination.stored(), shard, since)) {
         out.println(name + " is already settled");
       } else {

@@ -28,7 +28,10 @@ final class ShardBackup {
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** How many reconnection attempts, a second apart, wait for the successor of a demoted master. */
+  /**
+   * How many times {@link #refuseIfJustDemoted} rejects a demoted master before the backup follows
+   * it anyway. The attempts are one second apart.
+   */
   private static final int SUCCESSOR_ATTEMPTS = 5;
 
   private final BackupPlan plan;
@@ -93,8 +96,8 @@ final class ShardBackup {
   }
 
   /**
-   * Whether the failed attempt received more of a resumable snapshot. If so, the backup retries
-   * even with {@code --once}.
+   * Whether the failed attempt made progress in downloading a resumable snapshot. If it did, the
+   * backup retries, even with {@code --once}.
    */
   private static boolean hasAdvanced(
       @Nullable BasePart before, @Nullable BasePart after, @Nullable BasePart ofEarlierRun) {
@@ -104,8 +107,9 @@ final class ShardBackup {
     if (before != null && before.base().equals(after.base())) {
       return after.position() > before.position();
     }
-    // Starting a different snapshot also counts if the previous one came from an earlier run,
-    // because the master may have deleted that one.
+    // The attempt started a new snapshot. That counts as progress if we had no partial snapshot
+    // before. It also counts if ours came from an earlier run, because the master may have deleted
+    // that snapshot since then.
     return after.isResumed() && (before == null || before.equals(ofEarlierRun));
   }
 
@@ -173,8 +177,9 @@ final class ShardBackup {
   }
 
   /**
-   * A demoted master receives the first writes of its successor late, so it would give them wrong
-   * times.
+   * Throws for the first few attempts after the master has become a replica, so that the backup has
+   * time to find the new master. The demoted master receives the new master's first writes with a
+   * delay. If the backup read those writes from it, their timestamps would be too late.
    */
   private void refuseIfJustDemoted(RespConnection server) throws IOException {
     if (!server.info("replication").text("role").equals("slave")) {
@@ -242,8 +247,9 @@ final class ShardBackup {
   }
 
   /**
-   * Starts or completes the download of a new base snapshot, and returns whether one was added. A
-   * failure stops the backup only with {@code --once}.
+   * Starts or completes the download of a new base snapshot, and returns whether a snapshot was
+   * added. With {@code --once}, a failure is thrown. Otherwise it is only reported, and the backup
+   * continues.
    */
   private boolean renewBase(Session session, ReplicationLink.Pulse pulse) throws IOException {
     try {

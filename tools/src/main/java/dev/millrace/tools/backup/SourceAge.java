@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Reports when the source of a backup is a stale replica. The backup continues, because old data is
- * better than none. Its data is then older than its timestamps suggest.
+ * Warns when the server being backed up is a stale replica. The backup continues, because old data
+ * is better than none. The data in the backup is then older than its timestamps suggest.
  *
  * <p>Owned by: one thread; any thread may call {@link #staleMillis}.
  */
@@ -33,7 +33,8 @@ final class SourceAge {
       return;
     }
     long age = info.number("master_data_age_ms");
-    // Treat an unknown age as very large, so that it raises the same alerts.
+    // A negative age means unknown. Report it as a huge age, so that alerts on the backup's lag
+    // still fire.
     staleMillis = age < 0 ? System.currentTimeMillis() : Math.max(1, age);
     if (!wasStale || System.nanoTime() - reportedNanos >= REPEAT_NANOS) {
       reportedNanos = System.nanoTime();

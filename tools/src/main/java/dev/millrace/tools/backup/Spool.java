@@ -10,8 +10,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Local files that hold segments until they are uploaded. The files are unlinked while open, so a
- * crash leaves nothing behind. After a crash the master resends the data. Thread-safe.
+ * Local files that hold segments until they are uploaded. Each file is unlinked as soon as it is
+ * opened, so a crash leaves nothing behind. After a crash, the backup fetches that data from the
+ * master again. Thread-safe.
  */
 final class Spool implements Closeable {
   private final Path directory;

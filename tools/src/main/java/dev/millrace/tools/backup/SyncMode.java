@@ -1,9 +1,10 @@
 package dev.millrace.tools.backup;
 
 /**
- * Chooses between a diskless and a disk-based full sync from a stock Redis master. The master
- * aborts a diskless sync if the backup reads nothing for {@code repl-timeout}, even if the backup
- * sends keepalives. A disk-based sync has no such limit. Thread-safe.
+ * Chooses between a diskless and a disk-based full sync from a stock Redis master. Diskless is the
+ * default. However, the master aborts a diskless sync if the backup stops reading for {@code
+ * repl-timeout}, and keepalives do not prevent that. The next attempt then asks for a disk-based
+ * sync, which has no such limit. Thread-safe.
  */
 final class SyncMode {
   private volatile boolean needsFile;
@@ -13,7 +14,8 @@ final class SyncMode {
   }
 
   /**
-   * Switches to disk-based sync, because a diskless sync broke after the backup had paused reading.
+   * Switches to disk-based sync. Called when a diskless sync fails after the backup has stopped
+   * reading for a while, which suggests that the master timed out.
    */
   void disklessTimedOut() {
     needsFile = true;

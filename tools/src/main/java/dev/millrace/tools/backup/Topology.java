@@ -101,7 +101,10 @@ final class Topology {
         });
   }
 
-  /** Queries the servers for the IDs that identify their dataset. Writes nothing to the backup. */
+  /**
+   * Asks the servers for the replication IDs or cluster node IDs that identify their dataset.
+   * Unlike {@link #refresh}, this writes nothing to the backup.
+   */
   Lineage lineage(Login ofMaster) throws IOException {
     return askAny((contact, server) -> {
       requireSameKind(destination.stored().shards());
@@ -160,7 +163,11 @@ final class Topology {
     }
   }
 
-  /** When a master is unreachable or demoted, its promoted replica takes its place. */
+  /**
+   * Returns the server to back up when there is no Sentinel or cluster to ask. Also remembers the
+   * addresses of the server's replicas. If the master later becomes unreachable or is demoted, the
+   * backup switches to the replica that was promoted.
+   */
   private Address askServer(Address contact, RespConnection server) throws IOException {
     InfoText info = server.info("replication");
     boolean isMaster = info.text("role").equals("master");

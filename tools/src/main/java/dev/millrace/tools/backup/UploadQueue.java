@@ -10,10 +10,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of pending writes to a bucket. They run one at a time and in order, and a failed write
- * stays at the head, so no range is ever skipped.
+ * The queue of pending writes to a bucket. The writes run one at a time and in order. A failed
+ * write stays at the head of the queue, so the backup never skips a part of the stream.
  *
- * <p>Threads: one producer; the producer and the uploader both run writes.
+ * <p>Threads: one producer thread adds writes. Both that thread and the uploader thread may run
+ * them.
  */
 final class UploadQueue {
   /**

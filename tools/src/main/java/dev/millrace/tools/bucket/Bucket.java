@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The objects of one backup or shard. Names are relative to the prefix. Thread-safe.
  *
- * @param prefix empty, or a shard's name and a slash
- * @param conditional false if the user has declared a single writer
+ * @param prefix a shard's name followed by a slash, or empty for the whole backup
+ * @param conditional whether {@link #replace} uses conditional writes; false with {@code
+ *     --single-writer}
  */
 public record Bucket(ObjectStore store, String prefix, Transfers transfers, boolean conditional) {
   /** Creates a view of a whole store, which must support conditional writes. */

@@ -11,15 +11,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The manifest of one server's or shard's backup in a bucket. It does not list tail objects, the
- * incremental uploads of the open segment. The catalog is the only backup data that is ever
- * replaced, always by a conditional write. It is never deleted. Immutable.
+ * Lists the files in the bucket that make up the backup of one server or shard. It does not list
+ * the tail objects, which are the incremental uploads of the open segment. Immutable.
  *
- * @param writer the only writer that may change the catalog, as GENERATION-ID with a random ID
- * @param sequence the number in the names of this catalog's tail objects, so that a reader with an
- *     older catalog ignores newer tail objects
+ * <p>The stored catalog is the only backup data that is ever overwritten, always by a conditional
+ * write. It is never deleted.
+ *
+ * @param writer the only writer that may change the catalog, in the form GENERATION-ID. GENERATION
+ *     increases with each new writer, and ID is random
+ * @param sequence a number that is part of the name of every tail object of this catalog. A reader
+ *     with an older catalog looks for an older number, so it ignores newer tail objects
  * @param branches the backup histories, oldest first
- * @param trash prefixes of obsolete objects, each with the time it was dropped
+ * @param trash the name prefixes of objects that await deletion, each with the time at which it
+ *     became obsolete
  * @param deleteFailure why the last deletion of obsolete objects failed; empty if it succeeded
  */
 public record Catalog(
@@ -35,7 +39,10 @@ public record Catalog(
     return Long.parseLong(writer.substring(0, writer.indexOf('-')));
   }
 
-  /** Returns the name prefix of the incremental uploads (tail objects) that follow this catalog. */
+  /**
+   * Returns the name prefix of this catalog's tail objects. Those are the incremental uploads that
+   * continue the stream after the last listed segment.
+   */
   String tailPrefix() {
     return writer + "/tail-" + sequence + "-";
   }
@@ -105,8 +112,9 @@ public record Catalog(
   }
 
   /**
-   * Returns a copy without the trash entries whose objects were deleted. An entry whose timestamp
-   * changed during the deletion is kept.
+   * Returns a copy whose trash list no longer has the {@code emptied} entries, whose objects have
+   * been deleted. If a prefix was added to the trash again during the deletion, its entry has a new
+   * timestamp and is kept.
    */
   Catalog afterSweep(Map<String, Long> emptied, String failure) {
     Map<String, Long> left = new TreeMap<>(trash);

@@ -12,21 +12,25 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The stored form of a {@link Catalog}.
+ * The text format in which a {@link Catalog} is stored.
  *
  * <pre>
  *   millrace-backup 1
  *   writer GENERATION-ID
- *   revision N                        makes every write's content, and so its ETag, unique
+ *   revision N
  *   sequence N
- *   branch IDENTITY OWN-FROM          followed by its own:
+ *   branch IDENTITY OWN-FROM
  *   id OFFSET REPLICATION-ID
  *   base STEM START END BYTES TIMES
  *   stream STEM START END BYTES TIMES
  *   trash MILLIS PREFIX
  *   delete-failure TEXT
- *   crc32c HEX                        of all lines before
+ *   crc32c HEX
  * </pre>
+ *
+ * <p>The revision changes with every write, so that no two writes have the same content and ETag.
+ * The {@code id}, {@code base} and {@code stream} lines belong to the {@code branch} line above
+ * them. The checksum covers all earlier lines.
  */
 final class CatalogText {
   private static final String VERSION = "millrace-backup 1";
@@ -34,7 +38,9 @@ final class CatalogText {
 
   private CatalogText() {}
 
-  /** The leading bytes of every catalog that this writer writes. */
+  /**
+   * Returns the first two lines of a catalog, which hold the format version and the writer's name.
+   */
   static byte[] head(String writer) {
     return (VERSION + "\nwriter " + writer + "\n").getBytes(StandardCharsets.UTF_8);
   }

@@ -18,19 +18,21 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Writes the objects and the catalog of one server's or shard's backup. Each new writer gets a
- * higher generation number. Two writers cannot corrupt the backup, because each uses its own object
- * prefix, and only the writer named in the catalog can replace the catalog. Below, a tail is an
- * incremental upload of the open segment.
+ * Writes the objects and the catalog for the backup of one server or shard. Each new writer gets a
+ * higher generation number. Two concurrent writers cannot corrupt the backup: each uses its own
+ * object prefix, and only the writer named in the catalog can replace the catalog. A change has
+ * three steps:
  *
- * <pre>
- * 1. upload the objects       crash: orphans, which a later generation deletes
- * 2. replace the catalog      from here on they are part of the backup; a tail needs only step 1
- * 3. after a grace period, delete what the catalog no longer names ({@link Sweeper})
- * </pre>
+ * <ol>
+ *   <li>Upload the objects. A crash now leaves orphaned objects, which a later writer deletes.
+ *   <li>Replace the catalog. The objects are now part of the backup.
+ *   <li>After a grace period, {@link Sweeper} deletes the objects that the catalog no longer lists.
+ * </ol>
  *
- * <p>A call that fails may have taken effect. It must be repeated until it succeeds, before any
- * other call.
+ * <p>A tail (an incremental upload of the open segment) needs only the first step.
+ *
+ * <p>A call that fails may still have taken effect. The caller must repeat it until it succeeds,
+ * before making any other call.
  *
  * <p>Owned by: one thread at a time; any thread may call {@link #contents}.
  */
@@ -55,8 +57,9 @@ public final class CatalogWriter {
   }
 
   /**
-   * Fences the previous writer by incrementing the generation number. That writer's incremental
-   * uploads are added to the catalog.
+   * Takes over the backup by writing a catalog that names this writer, with the next generation
+   * number. The previous writer can then no longer change the catalog. The new catalog also lists
+   * the incremental uploads that the previous writer left.
    *
    * @return the bucket's contents before the takeover
    */
@@ -82,14 +85,17 @@ public final class CatalogWriter {
     return CatalogText.encode(catalog, ++revision);
   }
 
-  /** Updates the catalog. The incremental uploads of the open segment stay valid. */
+  /**
+   * Applies a change to the catalog and stores the result. The incremental uploads of the open
+   * segment remain part of the backup.
+   */
   public void update(UnaryOperator<Catalog> change) throws IOException {
     replace(change.apply(contents.catalog()), contents.tails());
   }
 
   /**
-   * Updates the catalog for a new backup history or replication ID. The open segment must have no
-   * incremental uploads.
+   * Applies a catalog change that starts a new backup history or replication ID. The open segment
+   * must have no incremental uploads, because they would be lost.
    */
   public void redirect(UnaryOperator<Catalog> change) throws IOException {
     Check.that(contents.tails().isEmpty(), "the tails would be lost");
@@ -100,7 +106,8 @@ public final class CatalogWriter {
     byte[] text = encode(next);
     String version = bucket.replace(Catalog.NAME, contents.version(), text);
     if (version == null) {
-      // An earlier attempt of this call may have succeeded without a reply.
+      // The stored version is not the one we expected. An earlier attempt may have succeeded
+      // although its reply was lost. If we still own the catalog, retry with its current version.
       version = bucket.replace(Catalog.NAME, requireOwned(), text);
     }
     if (version == null) {

@@ -65,7 +65,8 @@ public record Contents(
         break;
       }
       if (part.isPresent()) {
-        // Missing parts of the last file are not an error, because it may still be uploading.
+        // Stop at an incomplete tail. If it is the last one, report no error, because the writer
+        // may still be uploading its parts.
         missing = tail.equals(listed.getLast()) ? "" : part.get();
         break;
       }
@@ -119,8 +120,9 @@ public record Contents(
   }
 
   /**
-   * Returns why an existing file is unreadable, or an empty string if the listing shows no problem.
-   * A restore tries the file anyway, because an archived object may have been retrieved.
+   * Returns the reason why the bucket listing suggests that a file is unreadable, such as an
+   * archive storage class. Returns an empty string if the listing shows no problem. A restore tries
+   * to read the file anyway, because it may have been retrieved from the archive.
    */
   public String obstacleTo(StoredFile file) {
     return file.parts().stream()

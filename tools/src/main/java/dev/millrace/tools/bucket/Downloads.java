@@ -116,8 +116,8 @@ public final class Downloads implements Closeable {
                 download(contents.bucket(), part, range);
               }
               if (mode == Mode.RESUMABLE) {
-                // A restore must fsync its snapshot anyway. Doing it here overlaps the fsync with
-                // other downloads.
+                // A restore has to fsync its snapshot anyway. Fsync each part now, while other
+                // parts are still downloading.
                 copy.force(false);
               }
               done.add(part.name());
@@ -140,8 +140,8 @@ public final class Downloads implements Closeable {
   }
 
   /**
-   * The region of a local copy that holds one stored file. The region is shorter than the stored
-   * file if the backup uses only a prefix.
+   * The region of a local file into which one stored file is downloaded. If the backup uses only
+   * the beginning of the stored file, the region ends there and the remaining bytes are dropped.
    */
   private record Range(FileChannel copy, long position, long length) implements Part.Sink {
     @Override
@@ -152,7 +152,10 @@ public final class Downloads implements Closeable {
       }
     }
 
-    /** Whether an earlier process has downloaded the part. */
+    /**
+     * Whether the local file already contains the part with the right checksum, because an earlier
+     * run downloaded it.
+     */
     boolean holds(Contents contents, Part part) throws IOException {
       return part.position() + part.length() <= Math.min(length, copy.size() - position)
           && part.index(contents.bucket(), contents.sizeOf(part))

@@ -10,10 +10,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code lease} object in a bucket, which makes a second backup process wait while the first is
- * alive. The lease only stops two processes from repeatedly taking over from each other. Safety
- * comes from conditional writes of the catalog, so a wrong clock does no harm. The object's format
- * is:
+ * The {@code lease} object in a bucket. It makes a second backup process wait while the first one
+ * is alive, so that they do not keep taking the backup away from each other.
+ *
+ * <p>The backup's integrity does not depend on the lease, because conditional writes protect the
+ * catalog. A wrong clock therefore does no harm. The object's format is:
  *
  * <pre>
  *   HOLDER REVISION RENEWED-MILLIS TERM-MILLIS
@@ -51,8 +52,8 @@ public final class Lease {
   }
 
   /**
-   * Acquires the lease if it has expired, or if this process has seen no renewal for a whole lease
-   * duration.
+   * Acquires the lease if it is free or has expired. A lease also counts as expired, whatever its
+   * timestamp says, once this process has seen it unchanged for a whole lease duration.
    */
   public Outcome tryAcquire() throws IOException {
     ObjectStore.Content found = bucket.find(NAME);
@@ -70,7 +71,10 @@ public final class Lease {
     return write(term) ? Outcome.ACQUIRED : Outcome.RENEWED;
   }
 
-  /** Takes the lease by force, unless it was renewed since the last attempt. */
+  /**
+   * Takes the lease even if it has not expired. Returns false if another process has written the
+   * lease since the last {@link #tryAcquire}.
+   */
   public boolean seize() throws IOException {
     return write(term);
   }
@@ -80,7 +84,8 @@ public final class Lease {
     if (write(term)) {
       return;
     }
-    // An earlier renewal may have succeeded without a reply.
+    // The lease has changed, but we may have changed it ourselves in a renewal whose reply was
+    // lost. Read the lease to see who holds it.
     ObjectStore.Content found = bucket.find(NAME);
     Matcher other = parse(found);
     if (other.matches() && !other.group(1).equals(holder)) {

@@ -18,9 +18,12 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * One immutable bucket object, which holds a byte range of a {@link StoredFile} in zstd's seekable
- * format. The metadata frame is a {@link BackupIndex} with the range's checksum and any timestamps.
- * The index also holds a hash of the object's name, so that swapped objects are detected.
+ * One immutable object in a bucket. It holds a byte range of a {@link StoredFile}, compressed in
+ * zstd's seekable format.
+ *
+ * <p>The object also has a metadata frame that contains a {@link BackupIndex}. The index holds the
+ * range's checksum, any timestamps, and a hash of the object's name. The hash reveals an object
+ * that is stored under the wrong name.
  *
  * @param position the position of the range in the file
  * @param length the uncompressed length
@@ -129,8 +132,8 @@ record Part(String name, long position, int length) {
   }
 
   /**
-   * Adds a hint about pruning to a not-found error. Only listed objects are read, so a missing
-   * object was deleted after the listing.
+   * Adds a hint to a not-found error: the running backup may have pruned the object. We read only
+   * objects that were in the bucket listing, so this one was deleted after we listed it.
    */
   private static StoreException explained(StoreException failure) {
     return failure.kind() == StoreException.Kind.MISSING

@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 /**
  * The {@link Catalog} entry of a branch, which is one unbroken backup history. A branch has at
  * least one base snapshot and one replication ID. Its replication stream begins at the first
- * snapshot, has no gap (law L2), and has a file boundary at every snapshot.
+ * snapshot and has no gap (law L2). A new stream file begins at the offset of every snapshot.
  *
- * @param ownFrom the offset before which the stream duplicates an earlier branch
+ * @param ownFrom the offset at which this branch diverged from the previous one. Earlier bytes are
+ *     the same in both
  * @param ids the replication IDs, keyed by the offset at which each took effect
  */
 public record StoredBranch(
@@ -68,8 +69,9 @@ public record StoredBranch(
   }
 
   /**
-   * Creates a new backup history that shares this one's files, from the snapshot at {@code
-   * baseOffset} to the divergence point. The shared stream's timestamps are not copied.
+   * Creates a branch that diverges from this one. The new branch reuses this branch's files: the
+   * snapshot at {@code baseOffset}, and the stream from there up to the divergence point. It does
+   * not inherit the timestamps of those stream files.
    */
   public StoredBranch fork(long newIdentity, long baseOffset, long divergence, ReplicationId id) {
     StoredFile base =

@@ -11,14 +11,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base snapshot, a segment, or a tail (an incremental upload of the open segment), stored as one
- * or more {@link Part}s. Several backup histories can share a file.
+ * A file of a backup in a bucket, stored as one or more {@link Part}s. It is a base snapshot, a
+ * segment, or a tail (an incremental upload of the open segment). Several branches of a backup can
+ * share a file.
  *
  * @param stem the common prefix of the file's object names
  * @param start the replication offset of the snapshot, or of the first stream byte
- * @param end the offset up to which this history uses the file; for a snapshot, the same as start
+ * @param end the offset up to which the branch uses the file. For a snapshot, it equals {@code
+ *     start}
  * @param bytes the uncompressed length
- * @param times the span of the timestamps in the first part; for a snapshot, when it was taken
+ * @param times the range of the file's timestamps, which are stored in its first part. For a
+ *     snapshot, this is the time at which it was taken
  */
 public record StoredFile(String stem, long start, long end, long bytes, @Nullable TimeSpan times) {
   private static final String MARK = "(\\d{1,18})([mr])(-?\\d{1,18})";
@@ -80,7 +83,10 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
     return stem + ".";
   }
 
-  /** Returns the file's parts. Even an empty file has one part, because it can carry timestamps. */
+  /**
+   * Returns the file's parts. Even an empty file has one part, because the first part also stores
+   * the file's timestamps.
+   */
   List<Part> parts() {
     List<Part> parts = new ArrayList<>();
     for (long at = 0; at == 0 || at < bytes; at += Part.BYTES_MAX) {

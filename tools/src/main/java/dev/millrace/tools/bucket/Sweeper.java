@@ -77,7 +77,10 @@ public final class Sweeper {
     return true;
   }
 
-  /** Records the sweep in the catalog. If that fails, the next sweep retries the update. */
+  /**
+   * Ends the sweep and updates the catalog: removes the emptied entries from its trash list, and
+   * records any failure to delete. If the update fails, the next sweep repeats it.
+   */
   private void finish(Map<String, Long> emptied, String failure, Duration pause)
       throws IOException {
     sweep = null;

@@ -1,5 +1,6 @@
 /**
- * The layout of a backup in a bucket (decision 0046). Below the prefix of one server or shard:
+ * Stores a backup in a bucket (decision 0046). Each server or shard has its own prefix, with these
+ * objects under it:
  *
  * <pre>
  *   catalog                                          {@link Catalog}: branches, bases and segments
@@ -8,8 +9,8 @@
  *   GENERATION-ID/tail-N-INDEX-FROM-TO-TIMES.PART.zst
  * </pre>
  *
- * <p>{@link Contents} is the reader's view, and only {@link CatalogWriter} changes it. This package
- * neither talks to servers nor decides on retention.
+ * <p>Readers see the backup through {@link Contents}. Only {@link CatalogWriter} changes the
+ * backup. This package does not talk to servers, and does not decide what to retain.
  */
 @NullMarked
 package dev.millrace.tools.bucket;

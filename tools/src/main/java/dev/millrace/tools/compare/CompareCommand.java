@@ -18,9 +18,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code millrace compare}: compares the digests of two servers with the same history at a future
- * replication offset. Exits with 0 if they are equal, and with 1 if they differ (naming a differing
- * key) or cannot be compared.
+ * {@code millrace compare}: checks that two servers with the same replication history hold the same
+ * data. It picks an upcoming replication offset, and each server computes a digest when it reaches
+ * that offset.
+ *
+ * <p>Exits with 0 if the digests are equal. Exits with 1 if they differ, after naming a key that
+ * differs, or if the servers cannot be compared.
  */
 @Command(
     name = "compare",

@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares two servers, at least one of which is a stock Redis or Valkey. DEBUG DIGEST cannot
- * target an offset. The comparison therefore retries until both servers stay at the same offset
- * while the digests are taken.
+ * Compares two servers, at least one of which is a stock Redis or Valkey. It uses DEBUG DIGEST,
+ * which cannot wait for a given offset. The comparison therefore retries until both servers are at
+ * the same offset and no write arrives while the digests are computed.
  */
 final class StockComparison {
   private static final int ATTEMPTS = 20;

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A minimal cluster client for the demo. It caches each account's node, follows redirects, and
- * retries while a node is down.
+ * A minimal cluster client for the demo's bank accounts. It remembers which node owns each account,
+ * follows redirects, and retries while a node is down.
  *
  * <p>Owned by: one thread.
  */
@@ -102,7 +102,10 @@ final class Accounts implements AutoCloseable {
     return Long.parseLong(askOwner(account, node -> node.ask("INCR", balance(account))));
   }
 
-  /** Whether a replica has acknowledged the last deposit, which must have been to this account. */
+  /**
+   * Sends WAIT and returns whether a replica has acknowledged the last deposit. The caller must
+   * pass the account of that deposit, so that WAIT uses the same connection.
+   */
   boolean isConfirmed(int account) {
     RespConnection node = connections.get(places[account]);
     try {

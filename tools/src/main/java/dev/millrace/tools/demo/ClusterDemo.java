@@ -53,7 +53,10 @@ final class ClusterDemo {
     this.calmSeconds = calmSeconds;
   }
 
-  /** Returns the disk space needed for all nodes' AOFs, counting migrated data twice. */
+  /**
+   * Returns the disk space that the AOFs of all nodes need. Migrated data counts twice, because
+   * both the source and the target store it.
+   */
   static long diskBytes(long datasetBytes) {
     return 5 * datasetBytes + SPARE_BYTES;
   }

@@ -320,8 +320,8 @@ final class Demo {
   }
 
   /**
-   * Throttles writes to half the transfer rate, so that the replica's lag in seconds shrinks as it
-   * catches up.
+   * Limits the write rate to half of the rate at which the master will send the missed writes. The
+   * replica then replays those writes faster than they were made, so its lag in seconds shrinks.
    */
   private void pace(long writtenBytes, long beganNanos) throws InterruptedException {
     if (sizes.transferBytesPerSecond() > 0) {

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 final class DemoCluster {
   static final int MASTERS = 3;
 
-  /** The number of slots of the first master. */
+  /** How many slots the first master owns initially. */
   static final int SLOTS_OF_FIRST = firstSlot(1);
 
   private static final int SLOTS = 16_384;
@@ -214,7 +214,8 @@ final class DemoCluster {
     try {
       return condition.holds();
     } catch (ErrorReply notYet) {
-      // A node replies with an error while it is loading or does not know another node yet.
+      // Keep polling. A node replies with an error while it is loading, or while it does not yet
+      // know another node.
       return false;
     }
   }

@@ -78,7 +78,7 @@ final class Depositor {
   /** Stops the client after its current deposit. */
   void end() throws InterruptedException {
     stopping = true;
-    // The thread may be waiting for a node that never recovers.
+    // Interrupt the thread too, because it may be waiting for a node that never recovers.
     thread.interrupt();
     thread.join();
   }

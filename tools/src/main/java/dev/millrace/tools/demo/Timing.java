@@ -1,12 +1,12 @@
 package dev.millrace.tools.demo;
 
 /**
- * The timing of the replica's catch-up, in nanoseconds of one clock.
+ * The timing of the replica's catch-up. All times are in nanoseconds, read from the same clock.
  *
- * @param returned when it was resumed
- * @param linked when the master accepted its PSYNC
- * @param level when it caught up
- * @param bytes the stream bytes that it received
+ * @param returned when the replica's process was resumed
+ * @param linked when the master accepted the replica's PSYNC
+ * @param level when the replica caught up
+ * @param bytes how many bytes of the stream the replica received
  */
 record Timing(long returned, long linked, long level, long bytes) {
   double secondsToLink() {

@@ -57,7 +57,8 @@ final class WriteLoad implements AutoCloseable {
         long began = System.nanoTime();
         if (began < due) {
           LockSupport.parkNanos(due - began);
-          // A late wake-up is client jitter and does not count as server latency.
+          // Measure from the actual wake-up. If this thread oversleeps, the delay is not the
+          // server's latency.
           began = System.nanoTime();
           if (began < due) {
             continue;

@@ -117,8 +117,8 @@ public final class Login {
         server.ask("AUTH", secret);
       }
     } catch (ErrorReply e) {
-      // Do not fail yet: a server without a password, such as a typical Sentinel, also rejects
-      // AUTH.
+      // Do not fail yet. A server without a password, such as a typical Sentinel, also rejects
+      // AUTH. The PING below shows whether the server needs a password.
       refusal = e;
     }
     try {

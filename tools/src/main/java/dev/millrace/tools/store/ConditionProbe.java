@@ -15,8 +15,9 @@ public final class ConditionProbe {
   private ConditionProbe() {}
 
   /**
-   * Writes, reads, lists and deletes an object {@code probe-…}, and fails unless the store behaves
-   * as S3 does. It also finds the form of {@code If-Match} that the store accepts.
+   * Writes, reads, lists and deletes a test object named {@code probe-…}. Throws unless the store
+   * behaves as S3 does. If the store rejects quoted ETags in {@code If-Match}, this switches the
+   * client to unquoted ones.
    */
   public static void require(ObjectStore store) throws StoreException {
     String name = "probe-" + UUID.randomUUID();

@@ -19,7 +19,10 @@ final class RateLimit {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** Counts a transfer, and returns how long its thread must wait. Idle time earns no credit. */
+  /**
+   * Counts a transfer against the limit, and returns how long the calling thread must wait.
+   * Bandwidth that goes unused while idle is not saved up for a later burst.
+   */
   synchronized Duration reserve(int bytes, long nowNanos) {
     double startNanos = Math.max(paidUntilNanos, (double) nowNanos);
     paidUntilNanos = startNanos + bytes * 1e9 / bytesPerSecond;

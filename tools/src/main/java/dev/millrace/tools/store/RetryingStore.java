@@ -11,9 +11,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Adds retries, a rate limit and counters to a store.
  *
- * <p>If a conditional write succeeds but its reply is lost, any retry fails the precondition. The
- * write is therefore treated as successful if the object holds exactly the bytes that were sent. As
- * a consequence, competing writers must never send identical bytes.
+ * <p>A conditional write can succeed although its reply is lost. The retry then fails, because the
+ * object has changed. So after a failure this class reads the object, and reports success if it
+ * holds exactly the bytes that were sent. Competing writers must therefore never send identical
+ * bytes, or both could be told that they succeeded.
  *
  * <p>Thread-safe.
  */
@@ -114,8 +115,9 @@ public final class RetryingStore implements ObjectStore {
   }
 
   /**
-   * Reads the object to find out whether a failed conditional write took effect. Connection errors
-   * need this too, because some stores disconnect instead of replying 412.
+   * Reads the object to find out whether a failed conditional write took effect. This is also done
+   * after a connection error, because some stores close the connection instead of replying 412
+   * (Precondition Failed).
    */
   private String outcomeOf(String name, byte[] bytes, Condition condition, StoreException failure)
       throws StoreException {
@@ -177,8 +179,8 @@ public final class RetryingStore implements ObjectStore {
       try {
         return request.send();
       } catch (StoreException failure) {
-        // If other transfers have succeeded meanwhile, the store is only throttling, so restart the
-        // retry timeout.
+        // Restart the retry timeout if another large transfer has succeeded since our last failure.
+        // In that case the store is up, and is only throttling requests.
         if (transfersSeen != bulkTransfers.get() && failures < FAILURES_MAX) {
           transfersSeen = bulkTransfers.get();
           firstFailureNanos = System.nanoTime();

@@ -4,7 +4,8 @@ import java.io.IOException;
 
 /**
  * A failed call to an {@link ObjectStore}. The message is one line that names the object and the
- * cause. There is no nested exception, because a store's error document can quote credentials.
+ * cause. The original exception is not attached, because the store's error response can contain
+ * credentials.
  */
 public final class StoreException extends IOException {
   private static final long serialVersionUID = 1;
@@ -42,7 +43,10 @@ public final class StoreException extends IOException {
     return new StoreException(kind, message, true);
   }
 
-  /** Whether the error came from the store, which proves that its address is correct. */
+  /**
+   * Whether the store itself replied with this error. Any reply proves that the store's address is
+   * correct.
+   */
   boolean isReply() {
     return isReply;
   }

@@ -44,8 +44,8 @@ public final class StoreOptions {
   }
 
   /**
-   * Parses a rate with the units of redis.conf. A unit is required, because a bare {@code 20} is
-   * hardly meant as 20 bytes per second.
+   * Parses a rate with the units of redis.conf. A unit is required, because a user who types just
+   * {@code 20} is unlikely to mean 20 bytes per second.
    */
   static final class RateText implements ITypeConverter<Long> {
     private static final Pattern RATE = Pattern.compile("([1-9]\\d{0,8})([kmg])(b?)(?:/s)?");

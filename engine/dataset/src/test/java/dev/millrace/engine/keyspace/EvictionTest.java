@@ -28,8 +28,8 @@ class EvictionTest {
   }
 
   /**
-   * Evicts a tenth of the keys, which are named k0 to k999, and returns the average number of the
-   * evicted keys.
+   * Evicts a tenth of the keys k0 to k999, and returns the average of the numbers in their names.
+   * For example, k10 and k30 would give 20.
    */
   private double averageEvicted() {
     for (int i = 0; i < KEYS / 10; i++) {

@@ -14,9 +14,9 @@ class HyperLogLogTest {
   private static final int SETS = 1_500;
 
   /**
-   * The error limit, close to the theoretical standard error of 1.04 / sqrt(16384) = 0.8125 %. The
-   * measured error has a relative noise of 1 / sqrt(2 * SETS) = 1.8 %, so the test relies on a
-   * fixed seed.
+   * The limit for the measured error. It is close to the theoretical standard error, 1.04 /
+   * sqrt(16384) = 0.8125 %. From seed to seed, the measured error varies by 1 / sqrt(2 * SETS) =
+   * 1.8 % of its value. Another seed could exceed the limit, so the test uses a fixed one.
    */
   private static final double STANDARD_ERROR_MAX = 0.0081;
 
@@ -63,8 +63,8 @@ class HyperLogLogTest {
       SparseRegisters registers = new SparseRegisters();
       registers.begin();
       while (bytes < 6_000) {
-        // Mix ascending registers with random jumps, to test both resumed and restarted register
-        // searches.
+        // Jump to a random register, then update a few registers in ascending order. This tests
+        // both ways to find a register: searching from the start, and continuing the last search.
         int register = random.nextInt(HyperLogLog.REGISTERS);
         for (int i = random.nextInt(6); i >= 0 && register < HyperLogLog.REGISTERS; i--) {
           int rank = 1 + random.nextInt(3);

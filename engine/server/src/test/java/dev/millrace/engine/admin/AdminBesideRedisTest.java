@@ -150,7 +150,7 @@ class AdminBesideRedisTest {
     try (AdminFixture admin = new AdminFixture()) {
       List<String> ours = fields(admin.both.ourReply(0, "CLIENT", "INFO"));
       List<String> theirs = fields(admin.both.theirReply(0, "CLIENT", "INFO"));
-      // The fields added in Redis 7.2 come last.
+      // Millrace also reports two fields that Redis added in 7.2. Expect them at the end.
       theirs.addAll(List.of("lib-name", "lib-ver"));
       assertThat(ours).isEqualTo(theirs);
     }

@@ -48,8 +48,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs admin commands against both a real Redis and a stubbed server, which only records the
- * requested actions in {@link #asked}.
+ * Runs admin commands against both a real Redis and Millrace's command handlers. The server behind
+ * those handlers is a stub. It does not carry out the requested actions, and only records them in
+ * {@link #asked}.
  *
  * <p>Owned by: the test's thread.
  */

@@ -58,7 +58,8 @@ class AdminServerTest {
     server.start();
     one = RespClient.connect(server.port());
     two = RespClient.connect(server.port());
-    // A connection counts as a client only once the server has accepted it.
+    // Wait for a reply, to be sure that the server has accepted the connection and lists it as a
+    // client.
     two.text("PING");
   }
 

@@ -111,8 +111,9 @@ final class BitmapMix {
     int last = make.below(5);
     boolean onlyReads = readOnly || make.chance(4);
     if (!onlyReads) {
-      // Start with a SET that cannot overflow, to avoid a known difference. If the string grows but
-      // every write overflows, Millrace propagates the command and Redis does not.
+      // Start with a SET subcommand that cannot overflow. This avoids a known difference between
+      // the servers: if BITFIELD extends the string but all its writes overflow, Millrace
+      // propagates the command and Redis does not.
       command.addAll(List.of("SET", "u1", make.below(90), make.below(2)));
     }
     for (int i = 0; i < last; i++) {

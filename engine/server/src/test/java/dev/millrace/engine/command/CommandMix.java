@@ -184,8 +184,8 @@ final class CommandMix {
         if (make.chance(2)) {
           options.add(List.of(make.anyOf("TYPE"), make.anyOf("string", "list", "none", "foo")));
         }
-        // With a small COUNT the servers stop at different keys, so use only large or invalid
-        // counts.
+        // With a small COUNT, the two servers would return different subsets of the keys. So use
+        // only counts that are invalid, or large enough to return all keys.
         Object count = options.getFirst().get(1);
         if (count.toString().matches("[1-9]\\d{0,3}")) {
           options.set(0, List.of("COUNT", "10000"));

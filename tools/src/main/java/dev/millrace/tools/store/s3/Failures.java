@@ -192,8 +192,9 @@ record Failures(String endpoint, String region, String origin) {
   }
 
   /**
-   * Redacts secrets from external text and fits it on one line. The key ID is redacted too, in case
-   * it was swapped with the secret.
+   * Removes secrets from text that came from the store or the SDK, and fits the text on one line.
+   * The access key ID is removed too, because the user may have entered the secret key in its
+   * place.
    */
   private static String quote(String text, AwsCredentials keys) {
     String safe =

@@ -4,7 +4,10 @@ import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.stream.Stream;
 
-/** The hosts that are reached without a proxy: {@code NO_PROXY} as curl reads it, and loopback. */
+/**
+ * Decides which hosts are reached without a proxy: loopback addresses, and the hosts in {@code
+ * NO_PROXY}. That variable is interpreted as curl interprets it.
+ */
 final class NoProxy {
   private NoProxy() {}
 

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The options that say how to reach a bucket. None takes a secret, because arguments show in the
- * process list.
+ * The command-line options for connecting to a bucket. No option takes a secret, because arguments
+ * are visible in the process list.
  */
 public final class S3Options {
   @Option(

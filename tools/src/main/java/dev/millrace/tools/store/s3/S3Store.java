@@ -47,7 +47,10 @@ public final class S3Store implements ObjectStore {
   private static final String KMS = "aws:kms";
   private static final Set<String> ARCHIVES = Set.of("GLACIER", "DEEP_ARCHIVE");
 
-  /** Without s3:ListBucket, S3 reports a missing object as access denied. */
+  /**
+   * The permissions that a read needs. They include s3:ListBucket, because without it S3 replies
+   * "access denied" for a missing object.
+   */
   private static final String READ_PERMISSIONS = "s3:GetObject and s3:ListBucket";
 
   private interface Request<T> {

@@ -28,8 +28,10 @@ final class TransferDeadline {
   }
 
   /**
-   * Lengthens the timeout after a transfer exceeded {@code missed}. Returns whether a retry gets
-   * more time.
+   * Lengthens the timeout after a transfer has timed out. Returns whether a retry will get more
+   * time.
+   *
+   * @param missed the timeout that the transfer exceeded
    */
   synchronized boolean extend(Duration missed) {
     // Extend only once when several parallel transfers exceed the same timeout.
@@ -39,9 +41,13 @@ final class TransferDeadline {
     return current().compareTo(missed) > 0;
   }
 
-  /** Resets the timeout after a fast transfer, so that a dead connection is noticed sooner. */
+  /**
+   * Returns to the configured timeout if this transfer was fast enough. With the shorter timeout, a
+   * dead connection is noticed sooner.
+   */
   synchronized void completed(long bytes, Duration taken) {
-    // Extrapolate to the worst case: four parallel objects of 32 * LARGE_BYTES each.
+    // At this speed, the worst case must fit into the configured timeout. The worst case is four
+    // parallel transfers of 32 * LARGE_BYTES (8 MiB) each.
     if (taken.multipliedBy(128L * LARGE_BYTES).dividedBy(bytes).compareTo(configured) < 0) {
       stretch = 1;
     }

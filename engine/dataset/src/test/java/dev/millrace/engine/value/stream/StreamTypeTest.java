@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Model tests of the Redis Stream type, with memory checks on. Covers entries, trimming, RDB
  * encoding, memory accounting and freeing.
  */
-@SuppressWarnings("IntLongMath") // plain test arithmetic
+@SuppressWarnings("IntLongMath") // the test's numbers are too small to overflow an int
 class StreamTypeTest {
   private static final String KEY = "stream";
 
