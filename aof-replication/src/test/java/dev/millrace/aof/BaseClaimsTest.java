@@ -67,7 +67,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void aSnapshotReservationExpiresAtTheRetentionSize() throws IOException {
+  void aReservedSnapshotIsDeletedOnceLaterWritesExceedTheRetentionSize() throws IOException {
     long claimed = rewriteAndClaim();
     rewrite();
     rewrite();
@@ -82,7 +82,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void l5_aReplacedSnapshotIsNotSentUnderTheOldChecksum() throws IOException {
+  void l5_aSnapshotIsNotSentIfItChangedAfterItsChecksumWasAnnounced() throws IOException {
     long offset = rewrite();
     BaseInfo base = fixture.log.bases().getFirst();
     int announced = Objects.requireNonNull(fixture.log.checks().checksumOf(base));
@@ -114,7 +114,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void aReservedSnapshotIsDeletedWhenWritesNeedSpace() throws IOException {
+  void aSnapshotReservedForAReplicaIsDeletedWhenTheDiskFillsUp() throws IOException {
     long claimed = rewriteAndClaim();
     // Leave room for two snapshots and a few commands, but not for a third snapshot.
     fixture.store.setCapacity(fixture.store.used() + 3 * BASE_BYTES / 2);

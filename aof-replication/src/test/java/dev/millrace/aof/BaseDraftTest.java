@@ -71,7 +71,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void anAofShouldStayReplicaOnlyIfMarkerDeletionFails() throws IOException {
+  void anAofShouldNotBeRecoverableUntilTheReplicasOnlyMarkerIsDeleted() throws IOException {
     MemoryStore store = new MemoryStore();
     SegmentedLog log =
         LogStart.forReplicas(

@@ -148,7 +148,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void aCorruptRecentSegmentShouldRequireANewSnapshot(Harm how) throws IOException {
+  void corruptionAfterTheLatestSnapshotShouldRequireANewSnapshot(Harm how) throws IOException {
     harm(fileOf(3), how);
     scrubForLong();
 
@@ -228,7 +228,7 @@ class FileChecksTest {
   }
 
   @Test
-  void deletingTheOpenSegmentTwiceShouldNotFailWrites() throws IOException {
+  void writesShouldSucceedIfARecreatedSegmentIsDeletedAgain() throws IOException {
     fixture.writer.roll(0);
     store.delete(fileOf(5));
     scrub.step(0);

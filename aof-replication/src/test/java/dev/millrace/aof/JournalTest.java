@@ -246,7 +246,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldKeepWritingWhenTheLedgerHasNoSpace() throws IOException {
+  void shouldKeepWritingSegmentsWhenLedgerWritesFailForLackOfSpace() throws IOException {
     ledger.full = true;
     writeSegmentsAndBase();
     ReplicationHistory fork =

@@ -58,7 +58,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void aReplicaShouldKeepHistoryAndBytesAfterACleanStop() throws IOException {
+  void aReplicaShouldKeepItsReplicationIdAndDataAfterACleanStop() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     SegmentedLog log = reopen(fixture.store.copy(), fixture.ledger.reopened().source(), AS_REPLICA);
@@ -102,7 +102,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_lostLedgerRecordsShouldNotExtendAnOldHistory() throws IOException {
+  void l5_anOldIdShouldNotCoverNewWritesAfterLedgerRecordsAreLost() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -116,7 +116,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_aTornWriteShouldNotExtendAnOldHistory() throws IOException {
+  void l5_anOldIdShouldNotCoverNewWritesAfterATornWrite() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -243,7 +243,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldLoadAnAofTruncatedAfterFsync() throws IOException {
+  void shouldLoadTheRemainingAofWhenItsFsyncedTailIsLost() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     String last = fixture.lastSegment();
@@ -548,7 +548,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldNotLoadAReplicationOnlyAof() throws IOException {
+  void startupShouldIgnoreAnAofThatWasWrittenOnlyForReplicas() throws IOException {
     MemoryStore store = new MemoryStore();
     MemoryLedger ledger = new MemoryLedger(List.of());
     ReplicationHistory history =

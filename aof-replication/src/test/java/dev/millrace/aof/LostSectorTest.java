@@ -57,7 +57,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_aCommandChecksumInThePreviousSegmentShouldStillApply() throws IOException {
+  void l5_shouldVerifyACommandWhoseChecksumIsInThePreviousSegment() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(LONG_SET)));
     fixture.writer.roll(0);
@@ -69,7 +69,7 @@ class LostSectorTest {
   }
 
   @Test
-  void zerosThatMatchTheirChecksumShouldBeKeptWithoutAWarning() throws IOException {
+  void aZeroFilledValueWithAValidChecksumShouldLoadWithoutAWarning() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(ZEROS_SET)));
     fixture.write(stream.add(ZEROS_SET));
@@ -81,7 +81,7 @@ class LostSectorTest {
   }
 
   @Test
-  void anOrphanedChecksumShouldNotApplyToALaterCommand() throws IOException {
+  void shouldIgnoreAChecksumWhoseCommandWasNeverWritten() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(ZEROS_SET)));
     fixture.write(stream.add(TestStream.select(0)));
@@ -92,7 +92,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_unverifiedZerosShouldCauseAPersistentWarning() throws IOException {
+  void l5_aZeroedSectorWithoutAChecksumShouldBeReportedAtEveryStartup() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long command = stream.end();
     fixture.write(stream.add(LONG_SET));
@@ -118,7 +118,7 @@ class LostSectorTest {
   }
 
   @Test
-  void aZeroFilledValueShouldNotHideLaterCorruption() throws IOException {
+  void shouldReportAZeroedSectorThatFollowsAZeroFilledValue() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long first = stream.end();
     fixture.write(stream.add(ZEROS_SET));
@@ -136,7 +136,7 @@ class LostSectorTest {
   }
 
   @Test
-  void zerosCoveredByALedgerChecksumShouldNotBeReported() throws IOException {
+  void aZeroFilledValueShouldCauseNoWarningAfterACleanStop() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(ZEROS_SET));
     fixture.writer.finish(0);

@@ -38,7 +38,7 @@ class NamesTest {
   }
 
   @Test
-  void shouldNameBasesByTheirOffset() {
+  void shouldNameSnapshotFilesByTheirOffset() {
     assertThat(new BaseName(0).fileName()).isEqualTo("base-0.rdb");
     assertThat(BaseName.parse("base-4096.rdb")).contains(new BaseName(4096));
     assertThat(BaseName.parse("base-0.rdb")).contains(new BaseName(0));

@@ -41,7 +41,7 @@ class PowerCutTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   @Tag("long")
-  void shouldRecoverAllDurableDataWithMoreSeeds(long seed) throws IOException {
+  void additionalRandomRunsShouldRecoverAllDurableData(long seed) throws IOException {
     cutPowerEverywhere(seed);
   }
 

@@ -172,7 +172,7 @@ class RetentionTest {
   }
 
   @Test
-  void l3_segmentsInInternalUseShouldSurviveAFullDisk() throws IOException {
+  void l3_segmentsThatTheServerItselfPinnedShouldBeKeptOnAFullDisk() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     Pin own = Check.present(fixture.log.pin(0), "held");
@@ -208,7 +208,7 @@ class RetentionTest {
   }
 
   @Test
-  void retentionForAnAbsentReplicaShouldCountFromTheDisconnect() throws IOException {
+  void retentionSizeShouldCountOnlyBytesWrittenSinceAReplicaDisconnected() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogOptions.DEFAULTS.withRetention(50, Long.MAX_VALUE));
     fixture.log.claim(List.of(Claim.connectedAt(1)));
@@ -306,7 +306,7 @@ class RetentionTest {
   }
 
   @Test
-  void l4_segmentsAfterAnUnfinishedSnapshotAreKept() throws IOException {
+  void l4_aSnapshotInProgressShouldProtectLaterSegmentsFromDeletion() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     long first = fixture.log.segments().get(1).range().start();

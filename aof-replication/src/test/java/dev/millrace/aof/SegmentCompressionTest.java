@@ -263,7 +263,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void segmentsAfterATruncatedFileAreKept() throws IOException {
+  void laterSegmentsAreKeptWhenACompressedSegmentIsTruncated() throws IOException {
     compressedHistory(SMALL);
     SegmentInfo second = log.segments().get(1);
     String name = second.name().compressedFileName();

@@ -227,7 +227,7 @@ class SlowFsyncTest {
   }
 
   @Test
-  void aStaleManifestShouldNotHideLostFsyncedData() throws Exception {
+  void recoveryShouldDetectLossOfFsyncedDataEvenIfTheManifestIsStale() throws Exception {
     String manifest = Manifest.fileName(LogFixture.OPTIONS.name());
     byte[] old = store.get(manifest);
     fill(3);

@@ -23,7 +23,7 @@ class StockBarrierTest {
   }
 
   @Test
-  void shouldBlockRedisWhileTheManifestLacksASegment() throws IOException {
+  void shouldStopRedisFromLoadingAnAofWhoseManifestLacksASegment() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.deferred.roll(0);
     assertThat(manifest(fixture.store)).doesNotContain("/");
@@ -36,7 +36,7 @@ class StockBarrierTest {
   }
 
   @Test
-  void incompatibleDataShouldBlockRedisUntilTheNextSnapshot() throws IOException {
+  void shouldStopRedisFromLoadingIncompatibleDataUntilTheNextSnapshot() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long misread = fixture.log.openSegmentStart();
     fixture.log.stockBarrier().misreadAt(misread);

@@ -30,7 +30,7 @@ class BacklogModelTest {
 
   @Test
   @Tag("long")
-  void shouldAgreeWithTheModelForAFreshSeed() {
+  void aRunWithARandomSeedShouldMatchTheModel() {
     run(new SplittableRandom().nextLong());
   }
 

@@ -130,7 +130,7 @@ class ForkPointTest {
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
   @Tag("long")
-  void l5_shouldFindTheDivergencePointWithMoreSeeds(int steps) {
+  void l5_shouldFindTheDivergencePointOfMoreRandomHistories(int steps) {
     simulate(steps, STEPS / steps / 4, STEPS / steps);
   }
 

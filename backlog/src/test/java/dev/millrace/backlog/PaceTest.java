@@ -24,7 +24,7 @@ class PaceTest {
 
   @Test
   @Tag("long")
-  void shouldIgnoreSignalsDuringTheBatchingDelay() throws Exception {
+  void newEventsShouldNotEndTheBatchingDelayEarly() throws Exception {
     pace.napNanos(SECOND / 5);
     AtomicLong tookNanos = new AtomicLong();
     AtomicLong reached = new AtomicLong(-1);

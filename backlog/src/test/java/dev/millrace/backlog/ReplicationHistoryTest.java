@@ -50,13 +50,13 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void noEarlierIdShouldBeValidPastTheTruncationOffset() {
+  void truncationShouldCapTheEndOffsetOfEveryEarlierReplicationId() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 100).fork(C, 80);
     assertThat(history).isEqualTo(own(C, new Earlier(A, 80), new Earlier(B, 80)));
   }
 
   @Test
-  void anIdWithoutWritesShouldNotReplaceThePreviousId() {
+  void aRestartWithoutWritesShouldKeepThePreviousReplicationId() {
     ReplicationHistory recovered = ReplicationHistory.startingWith(A).fork(B, 10);
     assertThat(recovered.fork(C, 10)).isEqualTo(own(C, new Earlier(A, 10), new Earlier(B, 10)));
     assertThat(recovered.fork(C, 11)).isEqualTo(own(C, new Earlier(B, 11), new Earlier(A, 10)));
@@ -83,7 +83,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void onlyAFreshLocalHistoryShouldCountAsEmpty() {
+  void aHistoryShouldBeEmptyOnlyIfItNeverHadAWriteOrAMaster() {
     ReplicationHistory own = ReplicationHistory.startingWith(A);
     assertThat(own.isNothing(0)).isTrue();
     assertThat(own.isNothing(1)).isFalse();

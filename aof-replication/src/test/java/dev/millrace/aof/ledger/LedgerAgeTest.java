@@ -87,7 +87,7 @@ class LedgerAgeTest {
   }
 
   @Test
-  void ledgerFilesShouldStaySmallWithoutARestart() throws IOException {
+  void ledgerFilesShouldBeCompactedWhileTheServerRuns() throws IOException {
     FileSegmentStore store = new FileSegmentStore(directory);
     QuietServer server = new QuietServer();
     long most = 0;

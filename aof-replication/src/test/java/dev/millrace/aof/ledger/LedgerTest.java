@@ -78,7 +78,7 @@ class LedgerTest {
   }
 
   @Test
-  void historyRecordsShouldStayReadableByTheFirstRelease() {
+  void replicationIdRecordsShouldStayCompatibleWithTheFirstRelease() {
     SplittableRandom random = new SplittableRandom(3);
     ReplicationId first = ReplicationId.random(random);
     ReplicationId second = ReplicationId.random(random);

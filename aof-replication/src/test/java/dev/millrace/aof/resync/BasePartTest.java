@@ -36,7 +36,7 @@ class BasePartTest {
   }
 
   @Test
-  void acceptsTheRequestedResumeOrAWholeSnapshot() throws IOException {
+  void acceptsATransferThatStartsAtTheRequestedPositionOrAtZero() throws IOException {
     BasePart other = new BasePart(new BaseIdentity(ID, 700, 10, 1), 0);
 
     assertThat(read(HELD, HELD)).isEqualTo(HELD);

@@ -61,7 +61,7 @@ class ResumePolicyTest {
   }
 
   @Test
-  void resumingRequiresTheAofAfterTheSnapshot() {
+  void resumingIsRefusedIfTheAofNoLongerReachesBackToTheSnapshot() {
     logStart = 401;
     expectRefusal(BASE, "no longer reaches back");
   }

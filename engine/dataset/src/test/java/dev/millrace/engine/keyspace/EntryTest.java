@@ -126,7 +126,7 @@ class EntryTest {
   }
 
   @Test
-  void shouldReadAndWriteNumbersAsJavaDoes() {
+  void shouldParseAndFormatIntegersAsJavaDoes() {
     SplittableRandom random = new SplittableRandom(4);
     long address = fixture.stage(1, "-".repeat(20));
     for (int i = 0; i < 10_000; i++) {

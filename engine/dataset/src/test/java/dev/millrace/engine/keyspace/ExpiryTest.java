@@ -65,7 +65,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shouldReportAnExpiredEntryThatIsReplacedOrDeleted() {
+  void overwritingOrDeletingAnExpiredKeyShouldReportItsExpiry() {
     fixture.set(0, "replaced", "old", fixture.clock.millis);
     fixture.set(0, "deleted", "old", fixture.clock.millis);
     fixture.set(0, "kept", "old", fixture.clock.millis);

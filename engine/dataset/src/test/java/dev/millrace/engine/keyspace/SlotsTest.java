@@ -49,7 +49,7 @@ class SlotsTest {
   }
 
   @Test
-  void scanExpiryAndEvictionShouldSkipCopiedSlots() {
+  void keysOwnedByAnotherShardShouldNotBeScannedExpiredOrEvicted() {
     Set<String> ours = fill("a", 30);
     fill("b", 300);
     BitSet copies = new BitSet();
@@ -221,7 +221,7 @@ class SlotsTest {
   }
 
   @Test
-  void shouldBeUnavailableWithoutSlotHashing() {
+  void slotOperationsShouldThrowOutsideClusterMode() {
     try (KeyspaceFixture whole = new KeyspaceFixture(1, 1)) {
       assertThatThrownBy(whole.keyspace::slots).isInstanceOf(IllegalStateException.class);
     }

@@ -109,7 +109,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldAbortOnFlushOnlyWhereTheKeyExists() {
+  void aFlushShouldAbortExecOnlyIfItDeletesAWatchedKey() {
     Watcher ofAbsent = new Watcher();
     fixture.set(0, "k", "v");
     watch(watcher, 0, "k");

@@ -148,7 +148,7 @@ class CheckedMemoryTest {
   }
 
   @Test
-  void queryingTheUsableSizeShouldWidenTheBounds() {
+  void blockPaddingShouldBecomeAccessibleOnceTheUsableSizeIsQueried() {
     try (SlabAllocator allocator = new SlabAllocator()) {
       long block = allocateHere(allocator, 97);
       assertFault(Fault.OUT_OF_BOUNDS, "allocateHere", () -> Memory.putByte(block + 97, (byte) 1));

@@ -55,7 +55,7 @@ class IntsetTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4})
   @Tag("long")
-  void shouldAgreeWithASortedSetWithMoreSeeds(long seed) {
+  void additionalRandomRunsShouldMatchAJavaTreeSet(long seed) {
     shouldAgreeWithASortedSetUnderRandomChanges(seed);
   }
 

@@ -153,7 +153,7 @@ class ListpackTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4})
   @Tag("long")
-  void shouldAgreeWithAListWithMoreSeeds(long seed) {
+  void additionalRandomRunsShouldMatchAJavaList(long seed) {
     shouldAgreeWithAListUnderRandomChanges(seed);
   }
 
@@ -203,7 +203,7 @@ class ListpackTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3})
   @Tag("long")
-  void shouldHandleCorruptListpacksWithMoreSeeds(long seed) {
+  void additionalCorruptListpacksShouldBeRejectedOrSafeToIterate(long seed) {
     walkCorruptListpacks(seed);
   }
 

@@ -34,7 +34,7 @@ class TreeModelTest {
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5, 6})
   @Tag("long")
-  void shouldAgreeWithATreeSetWithMoreSeeds(long seed) {
+  void additionalRandomRunsShouldMatchAJavaTreeSet(long seed) {
     shouldAgreeWithATreeSetUnderRandomChanges(seed);
   }
 

@@ -62,7 +62,7 @@ class DuplexSocketTest {
   }
 
   @Test
-  void shouldReportAFailedHandshakeWithoutReceiving() throws Exception {
+  void aFailedHandshakeShouldBeReportedBeforeAnyDataIsRead() throws Exception {
     Transport untrusted =
         Transport.over(
             connected -> {

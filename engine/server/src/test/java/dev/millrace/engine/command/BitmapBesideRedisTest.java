@@ -41,7 +41,7 @@ class BitmapBesideRedisTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3})
   @Tag("long")
-  void shouldMatchRedisWithMoreSeeds(long seed) throws IOException {
+  void additionalRandomRunsShouldMatchRedis(long seed) throws IOException {
     shouldReplyAndPropagateAsRedisDoes(seed);
   }
 }

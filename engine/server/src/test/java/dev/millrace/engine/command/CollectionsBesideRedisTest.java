@@ -35,7 +35,7 @@ class CollectionsBesideRedisTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4})
   @Tag("long")
-  void hashCommandsShouldMatchRedisWithMoreSeeds(long seed) throws IOException {
+  void additionalRandomHashCommandsShouldMatchRedis(long seed) throws IOException {
     hashCommandsShouldMatchRedis(seed);
   }
 

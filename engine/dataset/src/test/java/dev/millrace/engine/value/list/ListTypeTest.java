@@ -45,7 +45,7 @@ class ListTypeTest {
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5, 6})
   @Tag("long")
-  void shouldAgreeWithAListWithMoreSeeds(long seed) throws IOException {
+  void additionalRandomRunsShouldMatchAJavaList(long seed) throws IOException {
     shouldAgreeWithAListUnderRandomChanges(seed);
   }
 

@@ -42,7 +42,7 @@ class SortedSetTypeTest {
   @ParameterizedTest
   @ValueSource(longs = {3, 4, 5, 6})
   @Tag("long")
-  void shouldAgreeWithAMapWithMoreSeeds(long seed) throws IOException {
+  void additionalRandomRunsShouldMatchAJavaMap(long seed) throws IOException {
     shouldAgreeWithAMapUnderRandomChanges(seed);
   }
 
