@@ -5,12 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A point-in-time snapshot of all databases while commands continue to modify them. Each entry is
- * emitted exactly once with its content at the snapshot point: when the walk reaches its bucket, or
- * just before a command changes that bucket.
+ * Takes a point-in-time snapshot of all databases while commands continue to modify them. The walk
+ * scans the hash buckets and emits each entry to an {@link EntryWriter}. If a command is about to
+ * change a bucket that has not been scanned yet, that bucket is emitted first. Each entry is
+ * therefore emitted exactly once, as it was when the snapshot began.
  *
- * <p>Entries are emitted with their original database numbers, regardless of later SWAPDBs. If a
- * database is flushed, its pending entries are emitted before they are lazily freed.
+ * <p>Entries keep their original database numbers, regardless of later SWAPDBs. If a database is
+ * flushed, its unsaved entries are emitted before they are lazily freed.
  *
  * <p>Owned by: executor thread. The caller drives it with {@link #advance} and may {@link #cancel}
  * it.
@@ -40,7 +41,7 @@ public final class SnapshotWalk {
   }
 
   /**
-   * Walks up to {@code buckets} buckets, while the writer has space.
+   * Scans up to {@code buckets} hash buckets. Stops early if the {@link EntryWriter} has no room.
    *
    * @return false once every entry has been emitted
    */

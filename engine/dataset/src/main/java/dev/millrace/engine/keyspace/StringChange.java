@@ -4,9 +4,11 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Grows strings for in-place modification. A modified string is likely to grow again, so it is
- * over-allocated: doubled up to 1 MiB, then by an eighth (at least 1 MiB). Owned by: executor
- * thread.
+ * Grows strings for in-place modification. A modified string is likely to grow again, so it gets
+ * spare capacity. A string under 1 MiB gets twice the space that it needs. A longer string gets an
+ * extra eighth of its length, but at least 1 MiB.
+ *
+ * <p>Owned by: executor thread.
  */
 final class StringChange {
   private static final long DOUBLING_BYTES = 1024 * 1024;
@@ -21,8 +23,9 @@ final class StringChange {
    * Converts the string to raw bytes and zero-pads it to at least {@code newLength}. The caller may
    * then write to {@code [from, newLength)}.
    *
-   * @return the same entry, or a new entry that has taken over the value. For a new entry, the
-   *     caller must update the tables and free the old entry, but not the value
+   * @return the entry that now holds the string. If it is a new entry, the caller must update the
+   *     tables and free the old entry. The caller must not free the value, which the new entry has
+   *     taken over
    */
   long reserve(long entry, long from, long newLength) {
     long oldLength = Entry.valueLength(entry);
@@ -70,7 +73,10 @@ final class StringChange {
     return store.withBlob(entry, blob, length);
   }
 
-  /** Copy-on-write: if the string is still being sent to a client, switches the entry to a copy. */
+  /**
+   * Gives the entry its own copy of the string if the original is still being sent to a client
+   * (copy-on-write).
+   */
   private void copyIfLent(long entry, long length) {
     long blob = Entry.valueAddress(entry);
     if (store.memory().isLent(blob)) {

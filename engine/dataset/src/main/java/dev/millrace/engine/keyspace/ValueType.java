@@ -4,10 +4,11 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Dict;
 
 /**
- * The type-specific operations that the keyspace needs. A value has an inline part inside its
- * {@link Entry}, and may own external memory outside the entry. The keyspace moves and copies the
- * inline part as plain bytes. A {@code ValueType} manages only the external memory, and only for
- * entries that it marked as external.
+ * The type-specific operations that the keyspace needs.
+ *
+ * <p>A value has an inline part inside its {@link Entry}, which the keyspace moves and copies as
+ * plain bytes. A value may also own memory outside the entry. Its type then marks the entry as
+ * external. A {@code ValueType} manages only this external memory.
  *
  * <p>Registered once per type by {@link Keyspace#register}. Owned by: executor thread.
  */

@@ -115,7 +115,8 @@ public final class Watches implements AutoCloseable {
         watch.watcher.changed = true;
         forget(watch.watcher);
       } else if (gone) {
-        // Deleting an already expired key is not a visible change.
+        // The key had already expired at the time of WATCH, so deleting it does not abort the
+        // transaction.
         watch.expired = false;
       }
       watch = next;
@@ -199,7 +200,8 @@ public final class Watches implements AutoCloseable {
       } else if (!watch.expired && !was && willBeExpired) {
         watch.expired = true;
       } else if (!watch.expired || !willBeExpired) {
-        // Leave this client's watches linked until UNWATCH, because the lists are being iterated.
+        // Only flag the client. Its watches cannot be removed now, because the lists that hold them
+        // are being iterated. UNWATCH removes them later.
         watch.watcher.changed = true;
       }
     }

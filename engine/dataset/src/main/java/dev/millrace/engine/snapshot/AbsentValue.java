@@ -21,7 +21,10 @@ final class AbsentValue {
 
   private AbsentValue() {}
 
-  /** Skips the rest of the value after {@link ValueFormatException#absentType} was thrown. */
+  /**
+   * Skips the rest of a value that the loader has reported as unsupported with {@link
+   * ValueFormatException#absentType}.
+   */
   static void skip(int rdbType, ValueSource from) throws IOException {
     if (rdbType == ModuleRdb.TYPE) {
       skipFields(from);

@@ -12,7 +12,10 @@ import java.nio.charset.StandardCharsets;
  * <p>Owned by: executor thread.
  */
 class ChannelSink implements ValueSink {
-  /** The 16-byte prefix of an annotation's aux field: the opcode, the name length and the name. */
+  /**
+   * The first 16 bytes of the aux field that stores a {@link ValueSink#annotation}: the opcode, the
+   * length of the field name, and the field name.
+   */
   private static final ByteBuffer ANNOTATION_HEAD =
       ByteBuffer.allocate(2 * Long.BYTES)
           .order(ByteOrder.LITTLE_ENDIAN)

@@ -3,9 +3,10 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Accessors for the header of a fragment. A fragment holds consecutive parts of a large value that
- * is saved incrementally. Each chunk of the {@link SnapshotLane#SLICES} lane is a sequence of
- * fragments.
+ * Accessors for the header of a fragment. A snapshot saves a large value in several steps, and a
+ * fragment is one contiguous piece of such a value. Each chunk of the {@link SnapshotLane#SLICES}
+ * lane is a sequence of fragments. Fragments can arrive out of order, so the header says where each
+ * one belongs.
  *
  * <pre>
  *   0       4       8      12    16     24    32     40
@@ -28,7 +29,7 @@ final class Fragment {
   /** A fragment whose position within the value is given by its own sort key. */
   static final int PLACED = 1;
 
-  /** The final fragment of a value. It has a sort key, like {@link #PLACED}. */
+  /** The fragment that ends a value. Like a {@link #PLACED} fragment, it has its own sort key. */
   static final int LAST = 2;
 
   private static final int BYTES = 4;

@@ -4,8 +4,11 @@ import dev.millrace.engine.value.SliceSink;
 
 /**
  * Copies the parts of an incrementally saved value into {@link Fragment}s. The value's outline (the
- * frame) is written first, with gaps that are filled later. Sections are numbered in file order:
- * frame sections get even numbers, and gaps get odd numbers.
+ * frame) is written first, with gaps that are filled later.
+ *
+ * <p>The gaps split the value into sections, which are numbered in file order for sorting. Section
+ * 0 is the frame before the first gap, section 1 is the first gap, section 2 is the frame after
+ * that gap, and so on.
  *
  * <p>Owned by: executor thread.
  */
@@ -15,8 +18,8 @@ final class FragmentSink extends ChannelSink implements SliceSink {
   private final int value;
   private int frameGap;
 
-  // Where the last range passed to atRange() ended. If the next range starts there, it extends the
-  // same fragment.
+  // The gap and the end position from the last call to atRange(). A range that starts exactly there
+  // is appended to the same fragment.
   private int rangeGap;
   private long rangeEnd = NO_RANGE;
 

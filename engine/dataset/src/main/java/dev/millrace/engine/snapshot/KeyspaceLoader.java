@@ -24,7 +24,10 @@ public final class KeyspaceLoader implements RdbVisitor {
   /** Pass as the current time to load expired keys too. */
   public static final long KEEP_EXPIRED = Long.MIN_VALUE;
 
-  /** The assumed minimum size of a key-value pair in an RDB. Only very short pairs are smaller. */
+  /**
+   * The assumed minimum size of a key-value pair in an RDB, used to estimate how many keys a file
+   * can hold. Only very short pairs are smaller.
+   */
   private static final int KEY_BYTES_MIN = 8;
 
   private final Keyspace keyspace;
@@ -43,9 +46,11 @@ public final class KeyspaceLoader implements RdbVisitor {
   private Predicate<RdbEntry> wanted = entry -> true;
 
   /**
-   * @param nowMillis keys that expired before this time (Unix milliseconds) are skipped, as on a
-   *     master. Use {@link #KEEP_EXPIRED} on a replica or before an AOF replay, because the
-   *     replication stream will delete those keys
+   * Creates a loader. A master skips keys that have already expired. A replica or an AOF replay
+   * must load them, because the replication stream will delete them later.
+   *
+   * @param nowMillis the Unix time in milliseconds against which expiry is checked, or {@link
+   *     #KEEP_EXPIRED} to load expired keys too
    */
   public KeyspaceLoader(Keyspace keyspace, long nowMillis) {
     this.keyspace = keyspace;
@@ -61,8 +66,8 @@ public final class KeyspaceLoader implements RdbVisitor {
   }
 
   /**
-   * Makes {@link #keysExpired} count the keys that expired before this time (Unix milliseconds),
-   * even if those keys are loaded.
+   * Sets the time (Unix milliseconds) that {@link #keysExpired} uses to count a key as expired.
+   * This does not affect which keys are loaded.
    */
   public KeyspaceLoader countingExpiredAt(long millis) {
     countedBefore = millis;
@@ -219,7 +224,8 @@ public final class KeyspaceLoader implements RdbVisitor {
     int length = entry.keyLength();
     long hash = keyspace.hash(entry.keyAddress(), length);
     if (shouldSkip(entry)) {
-      // The value must be parsed in order to skip it.
+      // The value must be parsed to find where it ends. Load it into a hidden database, and then
+      // delete it.
       Database aside = keyspace.aside();
       long past =
           type.load(rdbType, from, aside, entry.keyAddress(), length, hash, Database.NO_EXPIRY);

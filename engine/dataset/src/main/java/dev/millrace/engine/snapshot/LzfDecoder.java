@@ -80,7 +80,10 @@ final class LzfDecoder {
     return out == outEnd;
   }
 
-  /** Copies two 8-byte words, one after the other, so source and target may overlap by one word. */
+  /**
+   * Copies 16 bytes as two 8-byte words. The first word is written before the second is read, so
+   * the target may start only 8 bytes after the source.
+   */
   private static void copyTwoWords(long from, long to) {
     Memory.putLong(to, Memory.getLong(from));
     Memory.putLong(to + WORD, Memory.getLong(from + WORD));

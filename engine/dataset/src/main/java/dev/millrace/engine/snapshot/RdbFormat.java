@@ -44,7 +44,10 @@ public final class RdbFormat {
    */
   public static final int VERSION_VALKEY = 80;
 
-  /** Added to Valkey-specific type numbers, which collide with those of Redis. */
+  /**
+   * Redis and Valkey use the same RDB type numbers for different types. This offset is added to the
+   * Valkey-specific numbers to tell them apart.
+   */
   public static final int TYPE_OF_VALKEY = 0x100;
 
   private static final int TYPE_VALKEY_FIRST = 22;
@@ -62,7 +65,8 @@ public final class RdbFormat {
 
   /**
    * The name of the aux field that holds Millrace-specific metadata for the preceding value. The
-   * name must stay 14 bytes long.
+   * name must stay 14 bytes long, because {@link ChannelSink} packs the opcode, the name length and
+   * the name into two longs.
    */
   static final String AUX_ANNOTATION = "millrace-value";
 

@@ -3,9 +3,10 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * The decompressed strings and key hashes that {@link RdbScanner} precomputes for one chunk, each
- * with its RDB offset. Both lists are written and consumed in file order. Hints that do not fit are
- * dropped.
+ * The results that {@link RdbScanner} computes in advance for one RDB chunk, so that the reader
+ * does not have to. There are two lists of these hints: decompressed strings and key hashes. Each
+ * hint carries its offset in the RDB, and both lists are written and read in file order. A hint
+ * that does not fit in its list is dropped.
  *
  * <pre>
  * string   long offset of its encoding   long length   its bytes

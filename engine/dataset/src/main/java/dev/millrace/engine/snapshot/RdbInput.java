@@ -45,7 +45,7 @@ final class RdbInput implements AutoCloseable {
   private long stringAddress;
   private long stringLength;
 
-  /** Reads a blocking channel, whose RDB may be compressed with zstd. */
+  /** Reads an RDB from a blocking channel. The RDB may be compressed with zstd. */
   RdbInput(ReadableByteChannel source, int bufferBytes, boolean checksum) {
     this.source = new EnvelopeReader(source, Envelope.RDB);
     this.region = new Region(bufferBytes);
@@ -111,7 +111,9 @@ final class RdbInput implements AutoCloseable {
   private long crcIn(RdbChunk part) {
     long consumed = base + position - part.address();
     if (consumed <= 0) {
-      // Cannot happen at the end of an RDB, because the EOF opcode was read from this chunk.
+      // The read position is still in the previous chunk's data, so this chunk cannot supply the
+      // checksum. That never happens at the end of an RDB, where the EOF opcode has been read from
+      // this chunk.
       throw new IllegalStateException("the checksum of bytes that were given back");
     }
     return checksum ? Crc64.update(part.crcBefore, part.address(), consumed) : part.crcBefore;

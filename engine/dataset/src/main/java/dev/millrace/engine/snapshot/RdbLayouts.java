@@ -15,8 +15,8 @@ import java.nio.charset.StandardCharsets;
  */
 final class RdbLayouts {
   /**
-   * The maximum nesting depth of repeated fields. Streams reach it with groups, consumers and
-   * pending entries.
+   * The maximum nesting depth of parentheses in a layout. Streams nest the deepest: a stream has
+   * consumer groups, a group has consumers, and a consumer has pending entries.
    */
   static final int DEPTH_MAX = 3;
 

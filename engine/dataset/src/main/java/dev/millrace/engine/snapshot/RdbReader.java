@@ -232,8 +232,8 @@ public final class RdbReader implements AutoCloseable {
 
   private void readAux(RdbVisitor visitor) throws IOException {
     String name = readAuxField();
-    // An annotation field is normally consumed with the value before it. If one appears here, that
-    // value was skipped.
+    // Do not report an annotation (Millrace's metadata for the preceding value). It is normally
+    // read together with its value, and gets here only if that value was skipped.
     if (!name.equals(RdbFormat.AUX_ANNOTATION)) {
       visitor.aux(name, text(in.stringAddress(), in.stringLength()));
     }

@@ -24,7 +24,7 @@ final class RdbScanner implements AutoCloseable {
 
   private final KeyHashing hashing;
 
-  /** The incomplete field carried over from the previous chunk. */
+  /** The unscanned end of the previous chunk, which holds the start of an incomplete field. */
   private final Region rest = new Region(RdbChunk.ROOM_BYTES);
 
   private long restBytes;
@@ -33,8 +33,8 @@ final class RdbScanner implements AutoCloseable {
   private byte[] layout = BETWEEN_ENTRIES;
   private int field;
 
-  // State of repeated field groups, per nesting level: the repetitions left, and the index of the
-  // group's first field.
+  // Tracks the repeated "(...)" sections of the current layout, with one element per nesting level.
+  // The arrays hold the number of repetitions left, and the index at which a repetition starts.
   private final long[] repetitions = new long[RdbLayouts.DEPTH_MAX];
   private final int[] repeatedFrom = new int[RdbLayouts.DEPTH_MAX];
   private int depth;

@@ -40,7 +40,10 @@ public final class RdbSizes implements RdbVisitor {
   private final RdbVisitor loader;
   private final Target target;
 
-  /** A visitor for this reader. {@code loader} consumes the values that cannot be skipped. */
+  /**
+   * Creates a visitor that measures values by skipping over them. If a value cannot be skipped,
+   * {@code loader} reads it instead.
+   */
   public RdbSizes(RdbReader reader, RdbVisitor loader, Target target) {
     this.in = reader.input();
     this.loader = loader;

@@ -34,8 +34,9 @@ public final class RdbWithAux implements ReadableByteChannel {
       ByteBuffer.allocate(ZEROS.length).order(ByteOrder.LITTLE_ENDIAN).limit(0);
   private Stage stage = Stage.MAGIC;
 
-  // The XOR of the running checksums with and without the inserted field. A CRC is linear, so this
-  // value is updated with one zero byte for each byte that passes through unchanged.
+  // The correction for the stored checksum: the CRC with the inserted field, XORed with the CRC
+  // without it. Later bytes are the same in both versions, and a CRC is linear, so their content
+  // cancels out. This value is therefore updated as if each later byte were zero.
   private long difference;
   private int headLeft;
 

@@ -13,10 +13,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link ScratchFile} divided into slots of one chunk each. A slot is reused once it has been
- * read completely, so the file size is bounded by the peak amount of pending data.
+ * A {@link ScratchFile} that is divided into slots, each the size of one snapshot chunk. A slot is
+ * reused once it has been read completely. The file therefore grows only as large as the peak
+ * amount of unread data.
  *
- * <p>An <em>extent</em> is a position and length packed into a non-zero long.
+ * <p>An <em>extent</em> identifies a byte range of the file. It packs the position and the length
+ * into one non-zero long.
  *
  * <p>Owned by: snapshot thread.
  */

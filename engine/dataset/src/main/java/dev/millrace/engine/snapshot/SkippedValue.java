@@ -23,7 +23,7 @@ final class SkippedValue {
     switch (type) {
       // A string, or a collection serialized as a single string.
       case 0, 9, 10, 11, 12, 13, 16, 17, 20 -> in.skipString(WHAT);
-      // A sequence of elements.
+      // A count, followed by that many strings.
       case 1, 2, 14 -> each(in, () -> in.skipString(WHAT));
       // Fields with values.
       case 4 ->

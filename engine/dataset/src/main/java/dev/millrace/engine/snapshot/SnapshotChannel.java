@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
  * Carries snapshot entries from the executor to the snapshot thread in 256 KiB chunks. The snapshot
  * thread encodes, writes and recycles the chunks.
  *
- * <p>The old version of an entry that a command is about to change is always accepted. Backpressure
- * bounds memory (law L7). As the queue grows, the keyspace scan pauses first ({@link #hasRoom}),
- * then background deletion ({@link #isCrowded}), and finally write commands ({@link #isCongested}).
- * A running command or transaction can overshoot the last limit, by one copy of each small value
- * that it changes. No call blocks (law L6), and nothing is allocated once the chunk pool has warmed
- * up.
+ * <p>Entries come from the keyspace scan, and from commands that are about to change an unsaved
+ * entry. The channel never refuses an entry because its queue is full. Instead, backpressure bounds
+ * memory (law L7). As the queue grows, the keyspace scan pauses first ({@link #hasRoom}), then
+ * background deletion ({@link #isCrowded}), and finally write commands ({@link #isCongested}). A
+ * command or transaction that is already running can exceed the last limit, because it still queues
+ * one copy of each small value that it changes.
+ *
+ * <p>No call blocks (law L6), and nothing is allocated once the chunk pool has warmed up.
  *
  * <p>{@link #put} returns false once the snapshot has failed; the caller must then cancel the scan
  * and call {@link #abort}. Every snapshot must end with {@link #finish} or {@link #abort}, after
@@ -31,8 +33,8 @@ public final class SnapshotChannel {
 
   private static final long NAP_NANOS = 1_000_000_000L;
 
-  // Queue size thresholds, as multiples of softBytes. They are spaced so that work paused at a
-  // lower threshold does not trigger a higher one.
+  // The queue sizes for isBehind(), isCrowded() and isPressed(), as multiples of softBytes. They
+  // are far apart, so that work that pauses at one threshold cannot fill the queue up to the next.
   private static final int BEHIND_FACTOR = 2;
   private static final int CROWDED_FACTOR = 3;
   private static final int PRESSED_FACTOR = 4;
@@ -89,7 +91,10 @@ public final class SnapshotChannel {
     return inFlightBytes() < softBytes;
   }
 
-  /** Whether expiry and lazy freeing should pause, to avoid having to pause writers. */
+  /**
+   * Whether the queue is so long that expiry and lazy freeing should pause. Both add entries to the
+   * queue, and could fill it until write commands have to wait.
+   */
   public boolean isCrowded() {
     return inFlightBytes() >= Math.min(CROWDED_FACTOR * softBytes, congestedBytes);
   }
@@ -170,7 +175,8 @@ public final class SnapshotChannel {
 
   /** Starts a {@link Fragment} in the SLICES lane. */
   void beginFragment(int value, int kind, int gap, long high, long low) {
-    // Reserve space for the first part too, so that a value's last fragment is never split.
+    // Reserve space for the fragment's first data as well as its header. The LAST fragment of a
+    // value holds only an end marker, so it then never spans two chunks.
     int bytes = Fragment.HEADER_BYTES + SnapshotChunk.HEAD_BYTES;
     SnapshotChunk chunk = slices;
     if (chunk == null || chunk.room() < bytes) {
@@ -190,9 +196,12 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Sends both partly filled chunks to the snapshot thread after the last fragment of a large
-   * value. The value can be encoded only between two entries. The MAIN chunk is therefore sent
-   * first, because it ends with a complete entry.
+   * Sends the current chunks of both lanes to the snapshot thread. Call after the last fragment of
+   * a large value.
+   *
+   * <p>The order matters. The snapshot thread may be in the middle of an ordinary entry, and must
+   * finish that entry before it encodes the large value. The MAIN chunk holds the rest of that
+   * entry, so it is sent first.
    */
   void completeValue() {
     handOver(SnapshotLane.MAIN);
@@ -234,7 +243,7 @@ public final class SnapshotChannel {
     }
   }
 
-  /** Appends bytes to the key or string being written in this lane. */
+  /** Appends bytes to the key or string that is being written to the given {@link SnapshotLane}. */
   void bytes(SnapshotLane lane, long address, long bytes) {
     for (long copied = 0; copied < bytes; ) {
       SnapshotChunk chunk = withRoom(lane, 1);
@@ -272,7 +281,10 @@ public final class SnapshotChannel {
     wake();
   }
 
-  /** Returns a chunk of the lane with {@code bytes} free, or null if the snapshot has failed. */
+  /**
+   * Returns a chunk that has room for {@code bytes} more bytes. Starts a new chunk if the lane's
+   * current one is too full. Returns null if the snapshot has failed.
+   */
   private @Nullable SnapshotChunk withRoom(SnapshotLane lane, int bytes) {
     SnapshotChunk chunk = filling(lane);
     if (chunk != null && chunk.room() >= bytes) {
@@ -359,7 +371,8 @@ public final class SnapshotChannel {
       if (ending == Ending.ABORTED) {
         return null;
       }
-      // Read this state before polling the queue, because no chunk is added after FINISHED.
+      // Check for FINISHED before polling. In the opposite order, a final chunk that is queued
+      // between the two steps would be missed.
       boolean last = ending == Ending.FINISHED;
       SnapshotChunk chunk = full.poll();
       if (chunk != null || last) {
@@ -373,8 +386,9 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Whether commands modify entries faster than their old versions can be written. The sign of this
-   * is a longer queue than the keyspace scan alone could produce.
+   * Whether the snapshot thread is falling behind the write commands, which queue the old versions
+   * of the entries that they change. True if the queue is longer than the keyspace scan alone could
+   * make it.
    */
   boolean isBehind() {
     return (long) full.size() * CHUNK_BYTES > BEHIND_FACTOR * softBytes;
@@ -419,7 +433,8 @@ public final class SnapshotChannel {
         break;
       }
       sleep();
-      // Only the executor can end this wait. Clear the interrupt flag, or parking would spin.
+      // Ignore interrupts, because this thread must wait until the executor ends the snapshot.
+      // Clear the interrupt flag, or sleep() would return immediately every time.
       Thread.interrupted();
     }
     // The executor no longer uses either queue once it has ended the snapshot.

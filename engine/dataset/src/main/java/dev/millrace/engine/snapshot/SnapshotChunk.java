@@ -33,7 +33,7 @@ final class SnapshotChunk {
   static final int KIND_INTEGER = 1;
   static final int KIND_PARTS = 2;
 
-  /** The size of the 1-byte tag and 8-byte number that start each part of a value. */
+  /** The size of the header of each part of a value: a 1-byte tag and an 8-byte number. */
   static final int PART_BYTES = 9;
 
   static final int PART_END = 0;

@@ -106,8 +106,8 @@ public final class SnapshotEntries implements EntryWriter {
   }
 
   /**
-   * Also pauses the keyspace scan while a large value is being saved, so that few values are partly
-   * saved at any time.
+   * Whether the keyspace scan may continue. It pauses while the channel is full. It also pauses
+   * while a large value is being saved, which keeps the number of partly saved values low.
    */
   @Override
   public boolean hasRoom() {

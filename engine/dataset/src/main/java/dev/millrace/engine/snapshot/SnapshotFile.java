@@ -79,8 +79,8 @@ public final class SnapshotFile {
     }
 
     /**
-     * The defaults, with compression and checksum. The keyspace scan pauses at 4 MiB of queued
-     * data, and writers wait at 32 MiB.
+     * The default options, with compression and checksum enabled. The keyspace scan pauses when 4
+     * MiB are queued, and write commands wait when 32 MiB are queued.
      */
     public static final Options DEFAULT = new Options(true, true, 4L << 20, 32L << 20);
   }
@@ -105,7 +105,10 @@ public final class SnapshotFile {
   private List<byte[]> libraries = List.of();
   private Runnable whenConsumed = () -> {};
 
-  /** Marks the file as in use from its creation until it has been renamed or deleted. */
+  /**
+   * A lock that tells other servers that the temporary file is in use. It is held from the file's
+   * creation until the file is renamed or deleted.
+   */
   private @Nullable TemporaryFile held;
 
   /**
@@ -211,7 +214,8 @@ public final class SnapshotFile {
       throws IOException, InterruptedException {
     try (SpilledChunks spilled = new SpilledChunks(options.directory(), encoding)) {
       while (!channel.wasAborted() && step(encoding, spilled)) {
-        // Chunks stay queued while this thread sleeps, so the keyspace scan is throttled too.
+        // Sleep for rdb-key-save-delay. The queue fills up meanwhile, which slows down the keyspace
+        // scan too.
         options.rest.after(environment, encoding.keys() - progress.keys, channel::wasAborted);
         progress.bytes = writer.bytes();
         progress.keys = encoding.keys();
@@ -224,9 +228,11 @@ public final class SnapshotFile {
   }
 
   /**
-   * Encodes about one chunk, or spills it to the scratch file. Normally, spilled data is encoded
-   * before new chunks, so the keyspace scan has to wait. If the queue is about to pause writers,
-   * new chunks are spilled instead, because spilling is much faster than compressing and fsyncing.
+   * Encodes about one chunk, or moves (spills) one chunk to the scratch file.
+   *
+   * <p>Normally, spilled data is encoded first. New chunks stay queued meanwhile, which pauses the
+   * keyspace scan. But if the queue grows too long, write commands would have to wait too. This
+   * method then drains the queue by spilling, which is much faster than compressing and fsyncing.
    *
    * @return false when nothing is left
    */
@@ -268,8 +274,9 @@ public final class SnapshotFile {
   }
 
   /**
-   * A rate-limited output. Waiting here also throttles the keyspace scan. The limit is suspended
-   * when write commands start to fill the snapshot queue with old versions of entries.
+   * Limits the rate at which the snapshot is written, which also slows down the keyspace scan.
+   * Write commands add the old versions of entries to the snapshot queue. If they start to fill the
+   * queue, the limit is suspended.
    */
   private final class Limited implements WritableByteChannel {
     private final WritableByteChannel to;

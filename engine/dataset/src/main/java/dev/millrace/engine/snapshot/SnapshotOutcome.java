@@ -24,8 +24,8 @@ public record SnapshotOutcome(
   /** How a snapshot ended. */
   public enum Result {
     /**
-     * The file is complete and fsynced. Its directory entry is not durable until the caller renames
-     * it.
+     * The file is complete and fsynced. The caller must still rename the file; until then, its
+     * directory entry is not durable.
      */
     DONE,
     /** Writing failed, or memory ran out; the file is deleted. */

@@ -14,17 +14,19 @@ import java.util.PriorityQueue;
  *
  * <p>RDB stores each value contiguously, but the fragments of large values arrive interleaved and
  * out of order. A large value therefore waits here until it is complete. Ordinary ({@link
- * SnapshotLane#MAIN}) chunks are spilled too while writers produce them faster than they can be
+ * SnapshotLane#MAIN}) chunks also wait here if write commands produce them faster than they can be
  * encoded.
  *
- * <p>Only fragments that have a sort key need a small record on the heap. There is at most one such
- * fragment per page or node of a value. Continuation fragments are linked within the file.
+ * <p>This needs little heap memory. A fragment that continues the previous one is linked to it
+ * inside the file. Only a fragment that starts at a new position needs a small record on the heap,
+ * and a value has at most one of those per page or node.
  *
  * <p>Owned by: snapshot thread.
  */
 final class SpilledChunks implements AutoCloseable {
   /**
-   * A linked list of fragments, and the sort key that gives the list's position within the value.
+   * A run of consecutive fragments, linked together in the scratch file. The sort key (gap, high,
+   * low) says where the run belongs within the value.
    */
   private record Chain(int gap, long high, long low, long first) {
     static final Comparator<Chain> ORDER =
@@ -96,8 +98,8 @@ final class SpilledChunks implements AutoCloseable {
   }
 
   /**
-   * Whether spilled data is ready to encode. That data must be encoded before any newer {@link
-   * SnapshotLane#MAIN} chunk.
+   * Whether the scratch file holds data that can be encoded now. That data must be encoded before
+   * any newer {@link SnapshotLane#MAIN} chunk.
    */
   boolean hasReady() {
     return !ready.isEmpty();
@@ -111,6 +113,8 @@ final class SpilledChunks implements AutoCloseable {
   }
 
   /**
+   * Checks that every large value has received its last fragment.
+   *
    * @throws IllegalStateException if an incomplete value remains
    */
   void requireNone() {

@@ -66,7 +66,7 @@ public final class WorkAhead<T> implements AutoCloseable {
         ready.put(holder);
       }
     } catch (InterruptedException e) {
-      // Only close() interrupts this thread, so the consumer is done.
+      // Just exit. Only close() interrupts this thread, and then no more buffers are needed.
     } catch (IOException | RuntimeException | Error e) {
       failure = e;
     } finally {

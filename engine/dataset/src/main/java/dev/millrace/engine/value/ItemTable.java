@@ -37,8 +37,8 @@ public final class ItemTable {
   private static final int RESERVED_MAX = 4096;
 
   /**
-   * The number of {@link CompactionCursor} phases for a table: first shrinking, then defragmenting
-   * the buckets.
+   * The number of {@link CompactionCursor} phases needed to defragment a table. The first phase
+   * shrinks the table, and the second defragments its buckets.
    */
   public static final int COMPACTED_PARTS = 2;
 

@@ -14,9 +14,9 @@ import java.io.IOException;
  */
 public interface ModuleType extends StoredType {
   /**
-   * Creates the type for one keyspace. Plugins register their factories in {@code
-   * META-INF/services}, so that all keyspaces in a process, including those of tools, use the same
-   * type numbers.
+   * Creates a plugin's value type for one keyspace. Plugins register their factories in {@code
+   * META-INF/services}. Every keyspace in a process, even that of a tool, therefore finds the same
+   * types and gives them the same type numbers.
    */
   interface Factory {
     /**
@@ -29,8 +29,11 @@ public interface ModuleType extends StoredType {
   }
 
   /**
-   * Whether {@link #load} supports this encoding version. Values of other versions may be skipped
-   * during loading, so replayed commands must not partially recreate a skipped value.
+   * Whether {@link #load} can read this encoding version.
+   *
+   * <p>A value with another version may be skipped during loading, so that its key is missing. A
+   * replayed command must not create that key again, because the key would hold only part of the
+   * original value.
    */
   boolean readsVersion(int version);
 
@@ -51,7 +54,7 @@ public interface ModuleType extends StoredType {
   /** Receives a command of the form {@code name key argument text}. */
   @FunctionalInterface
   interface ReadableForm {
-    /** The text is valid during the call. */
+    /** Receives one command. The memory at {@code textAddress} is valid only during this call. */
     void command(String name, String argument, long textAddress, int textBytes);
   }
 

@@ -37,7 +37,7 @@ public final class Packed {
 
   /**
    * Ensures capacity for {@code bytes} of packed data, preserving the content. The caller may then
-   * modify it without calling aboutToChange.
+   * modify the data, and does not need to call {@link Database#aboutToChange} first.
    *
    * @param now the current length; 0 if nothing is written yet
    * @return the entry

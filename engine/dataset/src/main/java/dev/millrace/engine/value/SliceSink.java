@@ -4,12 +4,14 @@ import dev.millrace.engine.struct.BlockWalks;
 import dev.millrace.engine.struct.Walk;
 
 /**
- * Receives a value that a snapshot saves incrementally. Parts may arrive in any order, because a
- * part that is about to be modified is emitted immediately. The snapshot thread sorts the parts.
+ * Receives a large value that a snapshot saves in several steps. If a command is about to modify an
+ * unsaved part of the value, that part is saved immediately. Parts can therefore arrive in any
+ * order, and the snapshot thread sorts them.
  *
- * <p>The caller first writes the value's outline (the frame), leaving a gap for each large section.
- * It then fills the gaps, giving each part's position before its data. If the order of the parts
- * does not matter, the caller needs no gaps and simply appends.
+ * <p>The caller first writes the value's outline (the frame), and leaves a gap for each large
+ * section. For a long string, the outline is the length, and the gap is for the bytes. The caller
+ * then fills the gaps: for each part, it sets the position and writes the data. If the order does
+ * not matter, as in a set, the caller needs no gaps and simply appends.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,14 +20,15 @@ public interface SliceSink extends ValueSink {
   int leaveGap();
 
   /**
-   * Places the data written next at {@code [from, to)} within a gap from {@link #leaveGap}. The
-   * caller chooses the unit of the range.
+   * Sets the position of the data that follows to the range {@code [from, to)} of a gap (see {@link
+   * #leaveGap}). The range may be in any unit, such as bytes.
    */
   void atRange(int gap, long from, long to);
 
   /**
-   * Places the data written next within a gap from {@link #leaveGap}. Its position is given by a
-   * unique unsigned 128-bit sort key.
+   * Sets the position of the data that follows within a gap (see {@link #leaveGap}). The parts of a
+   * gap are sorted by the unsigned 128-bit number made of {@code high} and {@code low}, which must
+   * be unique.
    */
   void atKey(int gap, long high, long low);
 

@@ -10,8 +10,8 @@ import dev.millrace.engine.struct.Walk;
  */
 public interface StoredType extends ValueType {
   /**
-   * Roughly the most elements that a snapshot copies in one step. Copying this many takes under a
-   * millisecond.
+   * The approximate maximum number of elements that a snapshot copies in one step. Copying this
+   * many takes under a millisecond.
    */
   long SAVED_AT_ONCE = 8192;
 

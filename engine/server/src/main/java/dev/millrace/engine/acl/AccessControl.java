@@ -449,8 +449,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   private void replaceUsers(Map<String, AclUser> loaded, @Nullable Client caller) {
     for (AclUser known : List.copyOf(users.values())) {
       AclUser changed = loaded.get(known.name());
-      // Redis 7.0 disconnects the clients of all non-default users, even if a user's rules are
-      // unchanged.
+      // With redis-version 7.0, only the default user is updated in place. As in Redis 7.0, all
+      // other users have their clients disconnected, even if their rules are unchanged.
       if (changed != null && (known == defaultUser || !commands.version().isRedis70())) {
         replace(known, changed, caller);
       } else {

@@ -10,8 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The set of allowed commands, stored as one bit per command and subcommand. A denied command can
- * also have a list of first arguments that make it allowed, as in {@code +select|0}.
+ * The set of allowed commands, stored as one bit per command and subcommand. A command can also be
+ * allowed only with certain first arguments. For example, {@code +select|0} allows only SELECT 0.
  *
  * <p>Owned by: executor thread.
  */

@@ -2,7 +2,7 @@ package dev.millrace.engine.acl;
 
 import dev.millrace.engine.command.Command;
 
-/** The reason why a call is denied, ordered from least to most specific. */
+/** The reasons why ACL denies a call. The constants are ordered from least to most specific. */
 enum Denial {
   NONE(""),
   COMMAND("command"),

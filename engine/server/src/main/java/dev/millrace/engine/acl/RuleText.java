@@ -12,9 +12,10 @@ import java.util.Set;
  * Formats an ACL user as the rules that would recreate it. Command rules are normally shown as they
  * were given.
  *
- * <p>With {@code redis-version 7.0}, command rules are derived from the set of allowed commands
- * instead. Category rules come first, chosen greedily to need the fewest exceptions. The exceptions
- * follow as rules for single commands.
+ * <p>With {@code redis-version 7.0}, command rules are computed from the set of allowed commands
+ * instead. A greedy search first picks the categories that match this set best, such as {@code
+ * +@read}. Rules for single commands, such as {@code -keys}, then correct the remaining
+ * differences.
  */
 final class RuleText {
   private final CommandTable commands;
@@ -107,8 +108,9 @@ final class RuleText {
   }
 
   /**
-   * Picks the next category rule for describing the allowed commands. The rule must be correct for
-   * most commands in the category. Among such rules, the one that needs the fewest exceptions wins.
+   * Picks the next category to allow or deny in the rule text, or returns null if none qualifies. A
+   * category qualifies if its rule gives the right result for more than half of its commands. The
+   * category with the fewest wrong results wins.
    */
   private @org.jspecify.annotations.Nullable String closest(
       CommandSet left, boolean additive, Set<String> applied) {

@@ -187,7 +187,8 @@ final class Rules {
         selector.channels.clear();
       }
       case "alldbs", "+@array", "-@array" -> {
-        // Nothing to do: every user may use all databases, and Millrace has no array commands.
+        // Accept and ignore these rules. Every user may use all databases anyway, and Millrace has
+        // no array commands.
       }
       case "allcommands", "+@all" -> selector.commands.setAll(true, commands.all());
       case "nocommands", "-@all" -> selector.commands.setAll(false, commands.all());
@@ -227,7 +228,8 @@ final class Rules {
     int permissions = Pattern.ALL;
     int from = 1;
     if (rule.charAt(0) == '%') {
-      // Without a tilde the pattern is empty, and matches only the empty key.
+      // The rule has the form %RW~pattern. If the tilde is missing, the pattern is empty and
+      // matches only the empty key.
       int tilde = rule.indexOf('~');
       int end = tilde < 0 ? rule.length() : tilde;
       permissions = permissions(rule.substring(1, end));
@@ -302,8 +304,8 @@ final class Rules {
   }
 
   /**
-   * Whether a rule names an unimplemented command. ACL files from Redis 8 and Valkey 9 contain such
-   * rules, which are ignored.
+   * Whether a rule names a Redis 8 or Valkey 9 command that Millrace does not implement. Such rules
+   * are ignored, so that ACL files from those servers still load.
    */
   private boolean isOfAbsentFeature(String name) {
     String command = name.replaceFirst("[|].*", "");

@@ -79,8 +79,9 @@ final class Selector {
 
   private boolean allowsKeys(Command command, Request request, int at) {
     List<KeySpec> specs = command.keySpecs();
-    // If any key spec depends on the arguments, all specs must be resolved together. For example,
-    // MIGRATE's key argument is not a key when KEYS is given.
+    // The fast path below checks each key spec on its own. If any spec depends on the arguments,
+    // let KeyFinder find all keys instead. For example, MIGRATE's key argument is not a key when
+    // KEYS is given.
     for (int i = 0; i < specs.size(); i++) {
       if (!isPlain(specs.get(i))) {
         return allowsFoundKeys(command, request, at);
@@ -192,8 +193,8 @@ final class Selector {
   }
 
   /**
-   * Whether a channel is allowed. A channel pattern must literally equal one of the selector's
-   * patterns.
+   * Whether a channel or a PSUBSCRIBE pattern is allowed. A channel must match one of the allowed
+   * patterns. A PSUBSCRIBE pattern must be identical to one of them.
    */
   boolean allowsChannel(long address, int length, boolean isPattern) {
     if (allChannels) {

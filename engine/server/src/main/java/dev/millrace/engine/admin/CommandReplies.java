@@ -52,7 +52,7 @@ final class CommandReplies {
     subcommands(reply, command.subcommands().values());
   }
 
-  // If there are no subcommands, Redis replies with an empty set instead of an empty array.
+  // Writes the subcommands as an array. If there are none, writes an empty set, as Redis does.
   private static void subcommands(ReplyWriter reply, Collection<Command> children) {
     if (children.isEmpty()) {
       reply.set(0);

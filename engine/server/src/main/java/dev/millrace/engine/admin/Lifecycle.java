@@ -38,7 +38,7 @@ public interface Lifecycle {
   boolean abortShutdown();
 
   /**
-   * Starts the time limit for a forced shutdown, so that the server exits even if the executor
+   * Starts the timer of a forced shutdown. When it expires, the server exits even if the executor
    * hangs. May be called from any thread.
    */
   default void forcing() {}

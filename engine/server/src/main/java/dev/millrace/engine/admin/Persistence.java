@@ -12,7 +12,10 @@ public interface Persistence {
     SCHEDULED,
     /** An operation of the same kind is in progress. */
     ALREADY,
-    /** An operation of another kind is in progress, and scheduling was not requested. */
+    /**
+     * A different operation is in progress, such as an AOF rewrite when BGSAVE is called. The
+     * caller did not ask to schedule its request for later.
+     */
     BUSY
   }
 
@@ -26,8 +29,8 @@ public interface Persistence {
   Answer save(boolean mayWait, Consumer<Boolean> ended);
 
   /**
-   * Saves the dataset for SAVE, scheduling it if necessary. As in Redis, a failure does not block
-   * writes.
+   * Saves the dataset for the SAVE command. If the save cannot start now, it is scheduled. As in
+   * Redis, a failed SAVE does not make the server refuse writes.
    */
   Answer saveInForeground(Consumer<Boolean> ended);
 

@@ -98,7 +98,10 @@ public final class PersistenceCommands implements CommandGroup {
     reply.begin(clients, call);
   }
 
-  /** Replies to SAVE when the snapshot ends, which may be before or after the handler returns. */
+  /**
+   * Sends the reply to SAVE when the snapshot ends. If the snapshot ends before the command handler
+   * returns, the client does not have to block.
+   */
   private static final class SaveReply {
     private @Nullable Waiting waiting;
     private @Nullable Boolean saved;

@@ -81,8 +81,8 @@ public final class ServerCommands implements CommandGroup {
   private void lolwut(Call call) {
     if (call.argc() >= 3 && call.text(1).equalsIgnoreCase("version")) {
       long version = call.longArgument(2);
-      // Versions 5 and 6 take size arguments. Validate and ignore them, because our drawing is
-      // fixed.
+      // In Redis, LOLWUT versions 5 and 6 take arguments that size the picture. Validate them but
+      // ignore their values, because Millrace always prints the same picture.
       int sizes = version == 5 ? 3 : version == 6 ? 2 : 0;
       for (int i = 3; i < Math.min(call.argc(), 3 + sizes); i++) {
         call.longArgument(i);

@@ -93,7 +93,7 @@ public final class DuplexSocket {
 
   /** Closes the socket asynchronously and discards queued data. */
   public void close() {
-    // With TLS, closing may wait for the other side.
+    // Close on another thread, because closing a TLS socket may block until the peer responds.
     Thread.ofVirtual().name(threadName + " closer").start(this::closeSocket);
   }
 
@@ -141,7 +141,7 @@ public final class DuplexSocket {
     try {
       socket.close();
     } catch (IOException e) {
-      // The socket is not used again, whatever its state.
+      // Ignore the failure, because the socket is never used again.
     }
   }
 }

@@ -20,7 +20,8 @@ public record Endpoint(InetSocketAddress address, String sourceAddress, int conn
     if (!sourceAddress.isEmpty()) {
       socket.bind(new InetSocketAddress(sourceAddress, 0));
     }
-    // The executor passes host names unresolved, because it must not wait for DNS.
+    // Resolve the host name now if necessary. The executor leaves names unresolved, because it must
+    // not wait for DNS.
     socket.connect(
         address.isUnresolved()
             ? new InetSocketAddress(address.getHostString(), address.getPort())

@@ -170,15 +170,16 @@ public final class Call {
   }
 
   /**
-   * The current time on the dataset's clock. Use it for expiry and for timestamps stored in values.
+   * Returns the current time to use for expiry and for timestamps stored in values. With
+   * synchronous replication (voters), this time can be behind {@link #serverMillis}.
    */
   public long nowMillis() {
     return nowMillis - keyspace().clock().lagMillis();
   }
 
   /**
-   * The current time on the server's clock, for timeouts. It differs from {@link #nowMillis} only
-   * with synchronous replication (voters).
+   * Returns the server's wall clock time, for use in timeouts. It equals {@link #nowMillis} unless
+   * synchronous replication (voters) is in use.
    */
   public long serverMillis() {
     return nowMillis;
@@ -197,9 +198,11 @@ public final class Call {
   }
 
   /**
-   * Compares an argument with a lower-case keyword, ignoring case. In a command from a master, the
-   * keyword ends at the first NUL byte. The reason is that Redis stops comparing at a NUL, but
-   * propagates the whole argument.
+   * Compares an argument with a lower-case keyword, ignoring case.
+   *
+   * <p>If the command comes from a master, the argument is compared only up to its first NUL byte.
+   * Redis compares keywords that way, so it accepts {@code "NX\0abc"} as NX, and then propagates
+   * the argument unchanged.
    */
   public boolean is(int argument, byte[] lowerCaseWord) {
     int length = request.length(argument);
@@ -284,8 +287,8 @@ public final class Call {
   }
 
   /**
-   * Propagates the deletions of keys that expired during this command without MULTI/EXEC. Has no
-   * effect inside a transaction or script, which must stay atomic.
+   * Omits the MULTI/EXEC around this command's effects. Use it when the only effects are DELs of
+   * expired keys, as for SCAN. Does nothing inside a transaction or script, which must stay atomic.
    */
   public void expiredApart() {
     if (effects.count() > 1 && !client.mayNotBlock()) {
@@ -349,8 +352,8 @@ public final class Call {
   }
 
   /**
-   * Sets the running client, or null when its command or transaction ends. Called only by the
-   * dispatcher.
+   * Sets the client whose command or transaction is running. Pass null when it ends. Called only by
+   * the dispatcher.
    */
   public void current(@Nullable Client client) {
     this.current = client;

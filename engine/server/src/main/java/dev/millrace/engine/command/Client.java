@@ -49,14 +49,12 @@ public final class Client {
       client.reply().error(error);
     }
 
-    /**
-     * Called when the client disconnects or is unblocked externally; must unregister the client.
-     */
+    /** Must unregister the client. Called on a disconnect, a timeout or a forced unblock. */
     void abandoned(Client client);
 
     /**
-     * Called if the client blocked inside EXEC, after the transaction has run but before its reply
-     * is sent.
+     * Called when EXEC has run all its commands and one of them has blocked the client. The EXEC
+     * reply has not been sent yet.
      *
      * @param replyStart offset of the EXEC reply in the client's pending output
      */
@@ -68,9 +66,9 @@ public final class Client {
     }
 
     /**
-     * Whether the wait could last forever. Such a wait is cancelled when the client closes its
-     * sending side. Any other wait is for server work, and the client gets its reply even after a
-     * half-close.
+     * Whether the wait could last forever, as in BLPOP. If so, it is cancelled when the client
+     * closes its sending side. If not, the client is waiting for server work such as SAVE, and
+     * still gets its reply after such a half-close.
      */
     default boolean isOpenEnded() {
       return true;
@@ -388,7 +386,10 @@ public final class Client {
     this.outputPending = value;
   }
 
-  /** Whether the client's unsent output may depend on the dataset. */
+  /**
+   * Whether the client's unsent replies may depend on the dataset. Such replies may have to wait
+   * until earlier writes are persisted or committed.
+   */
   public boolean sawData() {
     return seen != Seen.NOTHING;
   }
@@ -405,10 +406,7 @@ public final class Client {
     seen = seen == Seen.NOTHING ? Seen.CHANNELS : seen;
   }
 
-  /**
-   * Whether the unsent output may depend on keys. Unlike {@link #sawData}, ignores {@link
-   * #published}.
-   */
+  /** Like {@link #sawData}, but false if the client has only {@link #published} messages. */
   public boolean sawKeys() {
     return seen == Seen.KEYS;
   }
@@ -466,7 +464,7 @@ public final class Client {
   }
 
   /**
-   * Marks the end of EXEC, and notifies the blocker if a queued command is waiting.
+   * Marks the end of EXEC. If a command in the transaction blocked, notifies its {@link Blocker}.
    *
    * @param replyStart offset of the EXEC reply in the pending output
    */

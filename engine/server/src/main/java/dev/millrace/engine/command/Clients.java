@@ -209,8 +209,8 @@ public final class Clients {
   }
 
   /**
-   * Whether a client's connection is closed, or about to be. QUIT alone is not enough: the client
-   * stays connected, and uses memory, until it has read its replies.
+   * Whether a client's connection is closed or is being closed. After QUIT, this stays false until
+   * the client has read its replies, because the client is still connected and still uses memory.
    */
   public static boolean isDisconnecting(Client client) {
     Connection connection = client.connection();

@@ -70,7 +70,10 @@ public final class Command implements KnownCommand {
    */
   @FunctionalInterface
   public interface Judgement {
-    /** Returns a command with the request's effective flags, or null to use the declared flags. */
+    /**
+     * Returns a stand-in command whose flags apply to this request, or null if the declared flags
+     * apply.
+     */
     @Nullable Command of(Request request);
   }
 
@@ -154,7 +157,10 @@ public final class Command implements KnownCommand {
     return java.util.Collections.unmodifiableSet(all);
   }
 
-  /** Starts a command declaration. The name is in lower case and excludes the container's name. */
+  /**
+   * Starts a command declaration. The name must be in lower case. For a subcommand, pass only its
+   * own name, such as "get" for CONFIG GET.
+   */
   public static Builder named(String name) {
     return new Builder(name);
   }
@@ -221,7 +227,7 @@ public final class Command implements KnownCommand {
     return bits;
   }
 
-  @SuppressWarnings("EnumOrdinal") // the ordinal is never stored or sent
+  @SuppressWarnings("EnumOrdinal") // safe: the ordinal is never stored or sent
   private static long bitOf(Enum<?> mark) {
     assert mark.ordinal() < Long.SIZE;
     return 1L << mark.ordinal();
@@ -262,8 +268,9 @@ public final class Command implements KnownCommand {
   }
 
   /**
-   * Returns a command whose flags describe this particular request: whether it writes, needs memory
-   * or may read stale data. The result is usually this command itself.
+   * Returns the command whose flags apply to this request, which is usually this command itself. A
+   * script, however, can declare whether it writes, needs memory or may read stale data. The result
+   * is then a stand-in command with those flags.
    */
   public Command judged(Request request) {
     if (judgement == null || !accepts(request.argc())) {
@@ -349,7 +356,7 @@ public final class Command implements KnownCommand {
   }
 
   /**
-   * The command's handler. A container has one only if it runs without a subcommand, like COMMAND.
+   * The command's handler. It is null for a command that always needs a subcommand, such as CONFIG.
    */
   public @Nullable CommandHandler handler() {
     return handler;
@@ -449,7 +456,10 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** Restricts {@link CommandFlag#ALLOW_BUSY} to the requests that match the predicate. */
+    /**
+     * Limits which requests may run while a script is busy. The command must also have {@link
+     * CommandFlag#ALLOW_BUSY}.
+     */
     public Builder amidstScript(Predicate<Request> allowed) {
       this.amidstScript = allowed;
       return this;
@@ -476,7 +486,8 @@ public final class Command implements KnownCommand {
     }
 
     /**
-     * Sets the argument index of the first field or member that is looked up in the key's value.
+     * Declares which argument is the first hash field or set member that the command looks up. The
+     * executor uses it to prefetch the member's bucket.
      */
     public Builder member(int position) {
       this.member = position;
@@ -529,7 +540,7 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** Sets the source of per-request flags; see {@link Command#judged}. */
+    /** Makes the command's flags depend on the request; see {@link Command#judged}. */
     public Builder judgedBy(Judgement judge) {
       this.judgement = judge;
       return this;

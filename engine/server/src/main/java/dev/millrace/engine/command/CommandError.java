@@ -13,13 +13,19 @@ public final class CommandError extends RuntimeException {
    * master fails (law L5).
    */
   public enum Kind {
-    /** Invalid arguments, or an unknown cause. A replica stops replicating. */
+    /**
+     * The arguments are invalid, or the cause is unknown. If a write from the master fails this
+     * way, the replica stops replicating.
+     */
     ARGUMENTS,
-    /** A key is missing, or has an unexpected type or value. A replica keeps replicating. */
+    /**
+     * A key is missing, or has an unexpected type or value. If a write from the master fails this
+     * way, the replica keeps replicating.
+     */
     DATA,
     /**
-     * A setting of this server forbids the command, although another server may accept it. A
-     * replica stops replicating.
+     * A setting of this server forbids the command, although another server may accept it. If a
+     * write from the master fails this way, the replica stops replicating.
      */
     CONFIGURATION
   }

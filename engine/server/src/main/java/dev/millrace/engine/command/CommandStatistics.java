@@ -22,8 +22,8 @@ public final class CommandStatistics {
   }
 
   /**
-   * Records extra run time or a failure for a blocking command, without incrementing the call
-   * count.
+   * Adds run time, and possibly a failure, for a command that was blocked. The call itself is
+   * counted separately, by {@link #ran}.
    */
   public void ended(long durationNanos, boolean withError) {
     nanos += durationNanos;

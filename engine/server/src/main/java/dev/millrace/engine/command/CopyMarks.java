@@ -7,13 +7,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 
 /**
- * Marker keys for slot migration. A marker records that this master's keys in a slot range are only
- * copies of another shard's keys. The marker's name hashes to the first slot of the range, and its
- * value is the last slot.
+ * Marker keys for slot migration. During a migration, a master can hold copies of keys that another
+ * shard owns. A marker key records the slot range of those copies. Its name hashes to the first
+ * slot of the range, and its value is the last slot.
  *
- * <p>MSET creates markers. DEL removes them when this shard has become the owner of the slots.
- * UNLINK removes them when this shard has deleted the copies. Backups and AOFs contain these
- * commands, so their meaning must not change.
+ * <p>MSET creates markers. The command that removes a marker tells what became of the copies. DEL
+ * means that this shard now owns the slots. UNLINK means that this shard has deleted the copies.
+ * Backups and AOFs contain these commands, so their meaning must not change.
  *
  * <p>Thread-safe.
  */
@@ -66,7 +66,10 @@ public final class CopyMarks {
     return request.argc() > 1 && isMark(request.address(1), request.length(1));
   }
 
-  /** Returns the slot range that a marker key covers, given its name and value. */
+  /**
+   * Decodes the slot range of a marker key. The key's name hashes to the first slot, and its value
+   * is the last slot.
+   */
   public static BitSet slots(long nameAddress, long value) {
     int first = SlotHashing.slot(nameAddress, NAME_BYTES);
     BitSet slots = new BitSet();

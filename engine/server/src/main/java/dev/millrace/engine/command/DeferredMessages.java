@@ -5,8 +5,9 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Arrays;
 
 /**
- * Buffers messages for a client whose replies are being dropped (CLIENT REPLY). If written
- * immediately, they would be discarded along with the running command's reply.
+ * Buffers push messages for a client that has turned off replies with CLIENT REPLY. The server
+ * discards whatever is written to such a client during its command, so the messages must be written
+ * afterwards.
  *
  * <p>Owned by: executor thread.
  */

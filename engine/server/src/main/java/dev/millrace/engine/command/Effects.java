@@ -10,13 +10,14 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the effects of one command or transaction, that is, the commands to propagate for it.
- * The effects are appended to the replication stream when the command or transaction ends.
+ * Collects the commands to propagate for one command or transaction. These are called its effects,
+ * and are appended to the replication stream when the command or transaction ends.
  *
- * <p>A command propagated verbatim is stored as the address of its request bytes, so it is copied
- * only once. Other effects are encoded here. Multiple effects are wrapped in MULTI/EXEC, so that a
- * replica applies them atomically. Expirations triggered by SCAN or RANDOMKEY need not be atomic
- * and are propagated individually.
+ * <p>If a command is propagated unchanged, only the address of its request is stored, which saves a
+ * copy. Other effects are encoded into a buffer.
+ *
+ * <p>Multiple effects are wrapped in MULTI/EXEC, so that a replica applies them atomically. The
+ * exception is the DELs for expired keys that SCAN or RANDOMKEY finds, which need not be atomic.
  *
  * <p>Owned by: executor thread.
  */
@@ -46,8 +47,9 @@ public final class Effects implements AutoCloseable {
   // propagate millions of commands.
   private final Longs database = new Longs();
 
-  // Where each command's bytes are. For a verbatim command this is its address. For a rewritten
-  // command it is the bitwise complement of its offset in the scratch buffer.
+  // The location of each command's bytes. A non-negative value is the address of an unchanged
+  // request. A negative value is ~offset, where offset locates a rewritten command in the scratch
+  // buffer.
   private final Longs place = new Longs();
   private final Longs length = new Longs();
 
@@ -174,9 +176,9 @@ public final class Effects implements AutoCloseable {
   }
 
   /**
-   * Stops all propagation, because the running command or transaction will never complete. Its
-   * writes are only partly applied to the dataset, so nothing may be propagated, saved or
-   * acknowledged afterwards.
+   * Stops all propagation permanently. Call this when the running command or transaction will never
+   * complete, such as an abandoned script. The dataset then holds only some of its writes, so
+   * nothing may be propagated, saved or acknowledged afterwards.
    */
   public void seal() {
     sealed = true;
@@ -220,8 +222,8 @@ public final class Effects implements AutoCloseable {
 
   /** Runs {@code work}, and labels the commands that it propagates as part of a slot migration. */
   public void withLabel(MigrationLabel label, Sink sink, Runnable work) {
-    // Flush first: inside a client's transaction, the earlier writes must not get the migration
-    // label.
+    // If this runs inside a client's transaction, earlier writes may still be queued. Flush them
+    // first, so that they do not get the migration label.
     flushTo(sink);
     try (LabeledUnits units = new LabeledUnits(label, sink)) {
       labeled = units;

@@ -3,8 +3,9 @@ package dev.millrace.engine.command;
 import dev.millrace.engine.protocol.Request;
 
 /**
- * Decides which writes must wait briefly, as during a slot handoff, while other writes proceed.
- * {@link Pauses#retryWaiting} retries the delayed writes.
+ * Selects writes that must wait briefly while other writes proceed. For example, writes to a hash
+ * slot wait while the slot is handed off to another shard. {@link Pauses#retryWaiting} retries the
+ * delayed writes.
  *
  * <p>Runs on: executor thread.
  */

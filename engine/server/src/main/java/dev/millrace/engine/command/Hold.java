@@ -6,10 +6,12 @@ package dev.millrace.engine.command;
  */
 public enum Hold {
   NONE,
-  /** Paused for any {@link Pauses.Reason}. */
+  /** The command is delayed by {@link Pauses}; {@link Pauses.Reason} lists the causes. */
   PAUSE,
   UNREAD_REPLIES,
-  /** Waiting for the command's {@link Preparation}. */
+  /**
+   * The command needs a one-time initialization ({@link Preparation}) that has not finished yet.
+   */
   PREPARATION,
   /** The wait is over, and the client resumes in this executor loop iteration. */
   RELEASED

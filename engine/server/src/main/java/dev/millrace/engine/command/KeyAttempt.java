@@ -23,12 +23,18 @@ public interface KeyAttempt {
    */
   boolean attempt(Call call, int argument);
 
-  /** Whether the passing of time alone can make the attempt succeed. */
+  /**
+   * Whether the attempt can succeed later even if no key changes. For example, XREADGROUP CLAIM
+   * succeeds once a pending entry has been idle long enough.
+   */
   default boolean isTimed() {
     return false;
   }
 
-  /** For an attempt that {@link #isTimed}, whether it is time to retry on all keys. */
+  /**
+   * Whether it is time to retry the blocked command on all its keys. Called only if {@link
+   * #isTimed} is true.
+   */
   default boolean becomesDue(long nowMillis) {
     return false;
   }

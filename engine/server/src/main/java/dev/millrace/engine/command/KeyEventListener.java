@@ -14,8 +14,8 @@ public interface KeyEventListener {
   void happened(int eventClass, String event, Database database, long keyAddress, int keyLength);
 
   /**
-   * Called after {@link #happened} for a hash, if the listener wants {@code
-   * KeyspaceEvents.SUBKEYS}.
+   * Reports which fields of a hash an event affected. Called after {@link #happened}, and only if
+   * {@code KeyspaceEvents.SUBKEYS} is enabled.
    */
   default void happenedToFields(
       FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {}

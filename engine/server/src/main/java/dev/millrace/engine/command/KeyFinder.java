@@ -225,7 +225,8 @@ public final class KeyFinder {
     if (spec.lastKey() >= 0) {
       return first + spec.lastKey();
     }
-    // With a limit, only 1/limit of the remaining arguments are keys (half for XREAD).
+    // A limit of n means that only the first 1/n of the remaining arguments are keys. XREAD has a
+    // limit of 2, because its keys are followed by as many IDs.
     return first + (request.argc() - first) / Math.max(1, spec.limit()) + spec.lastKey();
   }
 

@@ -105,7 +105,8 @@ public final class KeyWait implements Client.Blocker {
   }
 
   /**
-   * A client's node in one key's wait queue, linked into both the key's list and the client's list.
+   * Records that one client waits for one key. It is a node in two linked lists: the clients that
+   * wait for the key, and the keys that the client waits for.
    */
   static final class Place {
     final KeyWait wait;

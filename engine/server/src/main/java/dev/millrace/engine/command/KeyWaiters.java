@@ -50,7 +50,10 @@ public final class KeyWaiters implements AutoCloseable {
 
   private static final int ABSENT = 1 << 31;
 
-  /** Retries a blocked client's command, and propagates its changes separately. */
+  /**
+   * Retries a blocked client's command. The resulting changes are propagated separately from the
+   * command that made the key ready.
+   */
   @FunctionalInterface
   public interface Server {
     /**
@@ -172,13 +175,18 @@ public final class KeyWaiters implements AutoCloseable {
     return keyspace.database(key.database).isExpired(key.address, key.length, key.hash);
   }
 
-  /** The key's current value type as a one-bit mask. */
+  /**
+   * Returns the {@link #holding} mask for the type of the key's value, or {@link #ABSENT} if the
+   * key does not exist.
+   */
   private int held(WaitedKey key) {
     long entry = keyspace.database(key.database).glance(key.address, key.length, key.hash);
     return entry == 0 ? ABSENT : holding(Entry.type(entry));
   }
 
-  /** Number of keys with a waiter that must also be woken on deletion. */
+  /**
+   * Counts the keys on which a client waits for any change, including deletion ({@link #ANYTHING}).
+   */
   public int keysWaitedForAnything() {
     int[] count = {0};
     keys.forEach(key -> count[0] += hasWaiterForAnything(key) ? 1 : 0);
@@ -186,8 +194,8 @@ public final class KeyWaiters implements AutoCloseable {
   }
 
   /**
-   * Whether a client waits for any change to this key. The queue must be scanned, because {@link
-   * WaitedKey#wanted} keeps the bits of clients that have left.
+   * Whether a client waits on this key with the mask {@link #ANYTHING}. Checking {@link
+   * WaitedKey#wanted} is not enough, because its bits are not cleared when a client stops waiting.
    */
   private static boolean hasWaiterForAnything(WaitedKey key) {
     Place place = key.wanted == ANYTHING ? key.first : null;
@@ -224,8 +232,8 @@ public final class KeyWaiters implements AutoCloseable {
       }
       Place place = key.first;
       while (place != null) {
-        // Read the link first: serving a client unlinks it, and serving the last client removes the
-        // key.
+        // Remember the next waiter first. Serving a client removes it from this queue, and serving
+        // the last client removes the queue itself.
         Place next = place.nextOfKey;
         if ((place.wait.wanted & held(key)) != 0) {
           serve(server, place);

@@ -5,9 +5,9 @@ import dev.millrace.engine.memory.Region;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Wraps slot migration writes to database 0 in MULTI/EXEC blocks that carry a {@link
- * MigrationLabel}. Consecutive single commands share one block, so the label adds only a few bytes
- * per batch. Each transaction gets its own block.
+ * Wraps the writes of a slot migration in MULTI/EXEC blocks that carry a {@link MigrationLabel}.
+ * The writes are all in database 0. Each transaction gets its own block. Consecutive commands
+ * outside a transaction share one block, so the label adds only a few bytes per batch.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,7 +24,10 @@ final class LabeledUnits implements AutoCloseable {
     this.sink = sink;
   }
 
-  /** Opens a labelled MULTI block for the next command or transaction, if needed. */
+  /**
+   * Writes MULTI and the migration label before a command or transaction. A single command reuses a
+   * block that is already open, but a transaction always starts a new one.
+   */
   void beginUnit(boolean isTransaction) {
     if (isTransaction) {
       endFrame();
@@ -37,7 +40,10 @@ final class LabeledUnits implements AutoCloseable {
     }
   }
 
-  /** Closes the MULTI block after a transaction. After a single command, the block stays open. */
+  /**
+   * Writes EXEC if a transaction has ended. After a single command, the MULTI block stays open so
+   * that the next command can share it.
+   */
   void endUnit(boolean isTransaction) {
     if (isTransaction) {
       endFrame();

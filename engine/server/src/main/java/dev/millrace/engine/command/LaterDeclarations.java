@@ -1,11 +1,11 @@
 package dev.millrace.engine.command;
 
 /**
- * Applies the changes that Redis made after 7.0 to the metadata of existing commands. These include
- * the command tips, which cluster clients use for routing.
+ * Updates the metadata of Redis 7.0 commands to match later Redis versions. This includes the
+ * command tips, which cluster clients use for routing.
  *
- * <p>Two changes are omitted because they would reject calls that 7.0 accepts: WAIT in the ACL
- * category {@code blocking}, and {@code denyoom} on SUBSCRIBE.
+ * <p>Later versions also put WAIT in the ACL category {@code blocking}, and flag SUBSCRIBE as
+ * {@code denyoom}. These two changes are omitted, because they would reject calls that 7.0 accepts.
  *
  * <p>Stateless.
  */

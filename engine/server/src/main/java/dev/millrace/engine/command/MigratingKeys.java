@@ -60,7 +60,10 @@ public final class MigratingKeys {
     return false;
   }
 
-  /** Whether a blocked client must not be served yet, such as a BLMOVE to a locked key. */
+  /**
+   * Whether a blocked client must keep waiting because its command names a key that MIGRATE has
+   * locked. An example is the destination key of a BLMOVE.
+   */
   public boolean delaysBlocked(Client client, KeyWait wait) {
     if (!any()) {
       return false;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Labels the writes of a slot migration in the replication stream, to distinguish them from client
- * writes:
+ * writes. The label is the argument of a PING at the start of a transaction:
  *
  * <pre>
  *   MULTI
@@ -16,24 +16,24 @@ import org.jspecify.annotations.Nullable;
  *   EXEC
  * </pre>
  *
- * <p>Every replica ignores the PING. MULTI/EXEC keeps the label and its writes together across a
- * crash, failover or segment boundary. It also prevents the label from covering later client
- * writes.
+ * <p>Every replica ignores the PING. MULTI/EXEC ensures that a crash, a failover or a segment
+ * boundary cannot separate the label from its writes. EXEC also ends the label's scope, so that it
+ * does not apply to later client writes.
  */
 public enum MigrationLabel {
-  /** The writes copy keys from another shard. */
+  /** Labels writes that import keys from another shard. */
   IN("in"),
-  /** The writes delete local keys that are now stored on another shard. */
+  /** Labels writes that delete local keys because another shard now stores them. */
   OUT("out");
 
   private static final List<MigrationLabel> ALL = List.of(values());
 
   private final String word;
 
-  @SuppressWarnings("ImmutableEnumChecker") // Never written to.
+  @SuppressWarnings("ImmutableEnumChecker") // The array is never modified.
   private final byte[] plain;
 
-  @SuppressWarnings("ImmutableEnumChecker") // Never written to.
+  @SuppressWarnings("ImmutableEnumChecker") // The array is never modified.
   private final byte[] transaction;
 
   MigrationLabel(String word) {
@@ -42,12 +42,12 @@ public enum MigrationLabel {
     transaction = argument(true).getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** The direction, as the change stream shows it. */
+  /** Returns "in" or "out": the direction of the migration, as shown in the change stream. */
   public String word() {
     return word;
   }
 
-  /** The argument of the PING. */
+  /** Returns the label's text, which is written to the replication stream as a PING argument. */
   public String argument(boolean ofTransaction) {
     return "millrace:migration " + word + (ofTransaction ? " transaction" : "");
   }
@@ -64,8 +64,8 @@ public enum MigrationLabel {
   }
 
   /**
-   * Whether the PING's label says that the writes are one real transaction, rather than a batch of
-   * single commands.
+   * Whether this PING labels writes that ran as one transaction. Otherwise the surrounding
+   * MULTI/EXEC only groups independent commands under one label.
    */
   public boolean isOfTransaction(Request ping) {
     return ping.is(1, transaction);

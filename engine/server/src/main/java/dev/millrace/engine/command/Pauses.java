@@ -41,14 +41,20 @@ public final class Pauses {
     SHUTDOWN
   }
 
-  /** The commands delayed by disk backpressure. Each level includes the previous ones. */
+  /**
+   * Which commands must wait when the disk cannot keep up. Each level also delays the commands of
+   * the levels before it.
+   */
   public enum Held {
     NOTHING,
-    /** Delays commands that may modify the dataset, to limit how much a crash can lose. */
+    /**
+     * Delays commands that may modify the dataset. Used when writing the AOF falls behind, to limit
+     * how much data a crash can lose.
+     */
     DATA_WRITES,
     /**
      * Delays all commands that may append to the replication stream, including PUBLISH. Used when
-     * no space is left.
+     * there is no room to append more.
      */
     ALL_WRITES;
 
@@ -81,7 +87,10 @@ public final class Pauses {
     onPause = listener;
   }
 
-  /** Sets the filter for writes delayed by a slot handoff. Call only during startup. */
+  /**
+   * Sets the check that decides which writes must wait while a hash slot is handed off to another
+   * shard. Call only during startup.
+   */
   public void handoffs(HeldWrites writes) {
     handoffs = writes;
   }
@@ -91,10 +100,14 @@ public final class Pauses {
     return migratingKeys;
   }
 
-  /** Why this request has to wait now; called before every command. */
+  /**
+   * Returns the reason why this request must wait, or NONE if it may run now. Called before every
+   * command.
+   */
   public Reason of(Client client, Request request, @Nullable Command command, long nowMillis) {
-    // End a timed-out pause first. During a pause, expired keys are hidden but not deleted. A write
-    // to such a key would reach replicas without the DEL that must precede it.
+    // If CLIENT PAUSE has timed out, end it before any write runs. Until the pause ends, expired
+    // keys are only hidden, not deleted. A write to such a key would reach replicas without the DEL
+    // that must precede it.
     expire(nowMillis);
     boolean mayWait = migratingKeys.any() || isSet() || forDisk != Held.NOTHING || handoffs.any();
     return mayWait && command != null ? examine(client, request, command, nowMillis) : Reason.NONE;
@@ -138,7 +151,7 @@ public final class Pauses {
     return untilMillis > nowMillis ? Reason.CLIENT_PAUSE : Reason.NONE;
   }
 
-  /** The reason why reads are paused as well, or NONE. */
+  /** Returns the reason why reads are paused, or NONE. Only CLIENT PAUSE ALL pauses reads. */
   public Reason ofReads(long nowMillis) {
     return untilMillis > nowMillis && !writesOnly ? Reason.CLIENT_PAUSE : Reason.NONE;
   }
@@ -166,7 +179,10 @@ public final class Pauses {
     return forDisk;
   }
 
-  /** Sets which commands wait for the disk. Relaxing the level retries the waiting clients. */
+  /**
+   * Sets which commands must wait for the disk. If the new level delays fewer commands, the waiting
+   * clients are retried.
+   */
   public void forDisk(Held next) {
     boolean isLess = next.compareTo(forDisk) < 0;
     forDisk = next;

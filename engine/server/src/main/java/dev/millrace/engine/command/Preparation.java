@@ -6,8 +6,8 @@ package dev.millrace.engine.command;
  */
 public interface Preparation {
   /**
-   * Whether the initialization has succeeded or failed, so that the command can run. Called on the
-   * executor thread before each such command.
+   * Whether the initialization has ended, successfully or not. A command that depends on it may run
+   * only then. Called on the executor thread before each such command.
    */
   boolean isOver();
 

@@ -36,7 +36,10 @@ public final class Redaction {
     };
   }
 
-  /** Whether the keyword occurs within {@code reach} positions before the argument. */
+  /**
+   * Whether one of the {@code reach} arguments just before the given argument equals {@code word}.
+   * This detects, for example, the password after AUTH.
+   */
   private static boolean follows(Request request, int argument, int from, int reach, byte[] word) {
     for (int before = 1; before <= reach; before++) {
       if (argument - before >= from - 1 && request.is(argument - before, word)) {

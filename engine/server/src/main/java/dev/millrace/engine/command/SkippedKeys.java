@@ -4,12 +4,13 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.SkippedData;
 
 /**
- * Rejects replicated commands that mix a stored key with one that was skipped as unsupported
- * ({@link SkippedData}). This keeps the stored keys equal to the master's.
+ * Protects a server that has skipped keys of unsupported types ({@link SkippedData}). A command
+ * from the master may use both a skipped key and a stored key. Applying it would make the stored
+ * key differ from the master's, so this class rejects it.
  *
- * <p>A master propagates only successful commands. If a key that such a command needs is missing
- * here, the key must have been skipped. The check therefore needs no list of skipped keys, and also
- * works after a restart.
+ * <p>No list of skipped keys is needed. A master propagates only successful commands, so if such a
+ * command needs a key that this server lacks, the key must have been skipped. The check therefore
+ * also works after a restart.
  */
 public final class SkippedKeys {
   private static final CommandError MIXED =
@@ -27,8 +28,8 @@ public final class SkippedKeys {
   }
 
   /**
-   * Called when a command would store a skipped (unsupported) value under a key. Throws if that key
-   * already exists.
+   * Throws if a replicated command would overwrite an existing key with an unsupported value. This
+   * server skips such values, so the key would wrongly keep its old value.
    */
   public static void refuseOverwrite(Call call, Database target, int key) {
     if (mayBeNamedBy(call)
@@ -38,8 +39,8 @@ public final class SkippedKeys {
   }
 
   /**
-   * Called when a write with the XX option does not find its key. Throws if the key may have been
-   * skipped as unsupported.
+   * Call when a write, such as SET XX, does not find its key. Throws if the key may be missing only
+   * because this server skipped it as unsupported.
    */
   public static void refuseMissing(Call call) {
     if (mayBeNamedBy(call)) {

@@ -19,7 +19,7 @@ public interface TrackedKeys {
         public void flushed() {}
       };
 
-  /** Returns 0 if no client needs invalidations. */
+  /** Returns nonzero if any client needs CLIENT TRACKING invalidations, otherwise 0. */
   int interest();
 
   /**

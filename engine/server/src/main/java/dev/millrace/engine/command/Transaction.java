@@ -72,9 +72,9 @@ public final class Transaction {
   }
 
   /**
-   * Returns one representative of each group of queued commands that the server would reject alike
-   * ({@link Command#isRefusedLike}). EXEC rechecks these, because the server state may have changed
-   * since queuing.
+   * Returns the queued commands that EXEC must check again, because the server state may have
+   * changed since they were queued. If several commands are rejected in the same server states
+   * ({@link Command#isRefusedLike}), only the first is listed.
    */
   public List<Command> kinds() {
     return kinds;

@@ -13,16 +13,16 @@ public final class TransactionQueues implements AutoCloseable {
   private static final int INITIAL_BYTES = 4096;
 
   /**
-   * Buffers above this size are not reused, because the next client would be charged for the whole
-   * buffer.
+   * Larger buffers are not reused, because the whole buffer would count toward the memory usage of
+   * the next client.
    */
   private static final int SPARE_BYTES_MAX = 64 * 1024;
 
   private static final int SPARES_MAX = 64;
 
   /**
-   * Buffers that held more commands than this are not reused, because their on-heap command index
-   * never shrinks.
+   * A buffer is not reused if it has held more commands than this. Each buffer indexes its commands
+   * on the Java heap, and that index never shrinks.
    */
   private static final int COMMANDS_MAX = 1024;
 
@@ -35,9 +35,9 @@ public final class TransactionQueues implements AutoCloseable {
   }
 
   /**
-   * Returns how much of a buffer counts toward the client's memory. Free space in a large buffer is
-   * excluded. That space has never been touched, and its size depends on which pooled buffer the
-   * client got.
+   * Returns how many bytes of a buffer count toward the client's memory usage. A small buffer
+   * counts in full. In a large buffer, the free space does not count. That memory has never been
+   * touched, and its size depends on which buffer the client happened to get from the pool.
    */
   static long chargeFor(RequestBuffer queue) {
     long used = queue.memoryBytes() - (queue.capacity() - queue.filled());

@@ -9,8 +9,9 @@ import dev.millrace.engine.keyspace.Database;
 @FunctionalInterface
 public interface FieldExpiredListener {
   /**
-   * Reports one expired field. During active expiry, the field name stays valid until {@link
-   * #sweepEnds}. Otherwise the name points into an argument of the current command.
+   * Reports one expired field. If active expiry found the field, {@code fieldAddress} stays valid
+   * until {@link #sweepEnds}. If a command found it, the address points into that command's
+   * arguments.
    */
   void expired(
       Database database, long keyAddress, int keyLength, long fieldAddress, int fieldLength);

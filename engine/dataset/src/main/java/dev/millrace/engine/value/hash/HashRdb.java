@@ -146,8 +146,8 @@ final class HashRdb {
         case PLAIN -> plain(from, loading);
         case ZIPMAP -> zipmap(from, loading);
         case ZIPLIST -> ziplist(from, loading);
-        // Each expiry is stored as (time - earliest expiry + 1). The Redis 7.4 release candidates
-        // stored absolute times.
+        // Expiry times are stored relative to the hash's earliest expiry, as (time - earliest + 1).
+        // The EARLY type, from the Redis 7.4 release candidates, stores absolute times.
         case WITH_EXPIRIES -> withExpiries(from, from.eightBytes() - 1, loading);
         case WITH_EXPIRIES_EARLY -> withExpiries(from, 0, loading);
         case WITH_EXPIRIES_OF_VALKEY -> withExpiriesOfValkey(from, loading);

@@ -346,8 +346,8 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Converts a listpack with too many fields to a hash table. As in Redis, this also runs after an
-   * overwrite, because the limit may have been lowered.
+   * Converts a listpack to a hash table if it has too many fields. As in Redis, this is checked
+   * even when a field is only overwritten, because the configured limit may have been lowered.
    */
   private long convertIfLong(Database database, long entry, long hash) {
     return length(entry) > settings.hashMaxListpackEntries()

@@ -10,8 +10,8 @@ import dev.millrace.engine.struct.Quicklist;
 import dev.millrace.engine.value.EncodingLimits;
 
 /**
- * Builds a list outside the keyspace, and then stores it under a key. The elements can therefore
- * come from that key's old value.
+ * Builds a list outside the keyspace, and then stores it under a key. The key's old value stays
+ * intact until then, so the caller can copy elements from it.
  *
  * <p>Owned by: executor thread.
  */

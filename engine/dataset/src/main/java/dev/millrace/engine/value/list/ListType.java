@@ -216,8 +216,8 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * Loads the quicklist for modification. The database is notified first, because the notification
-   * may make a snapshot start saving this list.
+   * Loads the quicklist for modification. {@link Database#aboutToChange} must be called before
+   * loading, because that call may make a running snapshot start saving this list.
    */
   private long use(Database database, long entry, long hash) {
     database.aboutToChange(hash);
@@ -463,8 +463,8 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * Whether the list is a single listpack within the node size limits. A list with one large
-   * element can exceed those limits.
+   * Whether the list is a single listpack that is within {@code list-max-listpack-size}. Even a
+   * single node can exceed that limit, if it holds one large element.
    */
   private boolean fitsOneNode(long entry) {
     if (isPacked(entry)) {

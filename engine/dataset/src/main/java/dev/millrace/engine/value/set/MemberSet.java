@@ -90,7 +90,10 @@ public final class MemberSet implements AutoCloseable {
     return longest;
   }
 
-  /** Starts a new empty table after ownership of the current table has passed to an entry. */
+  /**
+   * Call after a keyspace entry has taken ownership of this set's table. Replaces the table with an
+   * empty one, so that {@link #close} does not free the entry's data.
+   */
   void handedOver() {
     table.create(0);
   }

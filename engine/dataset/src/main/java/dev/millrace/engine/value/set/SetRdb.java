@@ -153,8 +153,8 @@ final class SetRdb {
 
     void add(long address, int length, long promised) throws ValueFormatException {
       if (entry == 0) {
-        // A set that exceeds the intset limit never starts as an intset, even if all members are
-        // integers.
+        // Do not start with an intset if the RDB declares more members than an intset may hold,
+        // even if they are all integers.
         boolean numbers = promised <= type.numbersMax() && Decimal.isLong(address, length);
         entry = type.create(database, keyAddress, keyLength, hash, numbers, expireAt);
       }

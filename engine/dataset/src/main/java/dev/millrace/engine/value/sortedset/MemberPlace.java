@@ -22,7 +22,7 @@ public final class MemberPlace implements Tree.Target {
     end = -1;
   }
 
-  /** Sets the bound after all members. */
+  /** Places this bound at the end of the set, after all members. */
   public void end() {
     end = 1;
   }

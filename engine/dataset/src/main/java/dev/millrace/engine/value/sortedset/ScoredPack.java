@@ -15,7 +15,8 @@ import dev.millrace.engine.struct.Listpack;
  */
 final class ScoredPack {
   /**
-   * Largest score that Redis stores as an integer: half of the maximum long, rounded to a double.
+   * The largest score that Redis stores as an integer: 2^62, which is Long.MAX_VALUE / 2 rounded to
+   * a double.
    */
   private static final double WHOLE_MAX = 0x1p62;
 
@@ -66,8 +67,8 @@ final class ScoredPack {
 
   /** Counts the members with a lower score. If {@code after} is true, equal scores count too. */
   long countBelow(long lp, double score, boolean after) {
-    // Use exponential search, then binary search, because parsing a score costs far more than
-    // skipping it.
+    // Parsing a score costs far more than stepping over it. To parse few scores, use an exponential
+    // search followed by a binary search.
     int low = 0;
     int high = size(lp);
     int lowPos = Listpack.first(lp);

@@ -27,12 +27,15 @@ import dev.millrace.engine.value.ItemTable;
  * <p>Owned by: executor thread.
  */
 final class ScoredTable {
-  /** Length of the inline value. */
+  /** The size of the state that a large sorted set stores inside its keyspace entry. */
   static final int STATE_BYTES = ItemTable.STATE_BYTES + Tree.STATE_BYTES;
 
   private static final int TREE = ItemTable.STATE_BYTES;
 
-  /** Approximate number of tree slots freed per node. */
+  /**
+   * The approximate number of slots in a tree node, used to convert a work budget from nodes to
+   * slots.
+   */
   private static final int SLOTS_PER_NODE = 32;
 
   private static final EntryVisitor NOTHING = item -> {};
@@ -191,9 +194,9 @@ final class ScoredTable {
   }
 
   /**
-   * Runs one defragmentation step, and returns whether more steps are needed. A moved item must be
-   * updated in both the tree and the dict. This method traverses the tree and looks items up in the
-   * dict, because dict lookups are faster.
+   * Runs one defragmentation step, and returns whether more steps are needed. Both the tree and the
+   * dict point to each item, so moving an item must update both. This method traverses the tree and
+   * looks up each moved item in the dict, which is faster than the other way around.
    */
   boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
     open(entry);

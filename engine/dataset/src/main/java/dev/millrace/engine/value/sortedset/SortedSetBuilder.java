@@ -98,8 +98,8 @@ public final class SortedSetBuilder {
   }
 
   /**
-   * Adds a new member with the same result as inserting it into a stored sorted set. That is, a
-   * score of -0 becomes 0 as long as the set would fit in a listpack.
+   * Adds a new member, treating a score of -0 as an insert into a stored sorted set would. Such an
+   * insert turns -0 into 0 while the set is small enough for a listpack.
    *
    * @param expected the final number of members, or 0 if unknown
    */
@@ -137,8 +137,9 @@ public final class SortedSetBuilder {
   }
 
   /**
-   * Like {@link #store}. If {@code wereSmall}, the members came from a compact encoding, so the
-   * member length limit is ignored and a score of -0 is preserved.
+   * Like {@link #store}, with an option for members that were read from a compact encoding. If
+   * {@code wereSmall} is true, long members do not prevent the listpack encoding, and a score of -0
+   * keeps its sign.
    */
   long store(
       Database database,

@@ -45,7 +45,8 @@ final class SortedSetRdb {
   private final DictWalks walks;
 
   /**
-   * A separate view, because a snapshot may save one sorted set while another is being modified.
+   * The table accessor used for saving. It is not shared with commands, because a snapshot may save
+   * one sorted set while a command is modifying another.
    */
   private final ScoredTable saved;
 

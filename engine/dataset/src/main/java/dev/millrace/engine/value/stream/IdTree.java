@@ -9,10 +9,12 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
 
 /**
- * A tree of blocks ordered by the stream ID at the start of each block (two longs: milliseconds and
- * sequence). It holds a stream's nodes, or the pending entries of a group or consumer. This object
- * is a reusable view: {@link #open} points it at an off-heap tree, and changes are written back
- * immediately.
+ * A tree of off-heap memory blocks, ordered by stream ID. Each block starts with its ID (two longs:
+ * milliseconds and sequence). The blocks are either a stream's nodes, or the pending entries of a
+ * consumer group or consumer.
+ *
+ * <p>This object is a reusable view: {@link #open} points it at an off-heap tree, and changes are
+ * written back immediately.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,8 +26,8 @@ final class IdTree {
   private long state;
 
   /**
-   * The search key for the sequence part of a stream ID. The tree compares the milliseconds part
-   * first, on its own.
+   * The sequence number of the ID that is being searched for. The tree compares the milliseconds
+   * itself, and uses this object only to break ties.
    */
   private static final class Sought implements Tree.Target {
     long sequence;

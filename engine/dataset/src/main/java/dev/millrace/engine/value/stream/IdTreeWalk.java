@@ -8,12 +8,14 @@ import dev.millrace.engine.value.SliceSink;
 import dev.millrace.engine.value.ValueSink;
 
 /**
- * Iterates in ID order over a point-in-time snapshot of an {@link IdTree} while the tree keeps
- * changing. A block is <em>owed</em> if it belongs to the snapshot and has not been saved yet.
+ * Saves the blocks of an {@link IdTree} in ID order, as they were when the save began, while
+ * commands keep changing the tree. A block is <em>owed</em> if it belongs to the snapshot and has
+ * not been saved yet.
  *
- * <p>When an ID changes before the iteration reaches it, a <em>note</em> is recorded. The note
- * holds the ID and the address of the original content, or 0 if there is nothing to save. The
- * iteration merges the notes with the tree, and frees each note after use.
+ * <p>A command may add, change or remove a block before the iteration reaches it. This class then
+ * records a <em>note</em> with the block's ID and the address of its original content. The address
+ * is 0 if there is nothing to save, because the block is new or was saved early. When the iteration
+ * reaches that ID, it uses the note instead of the tree, and then frees the note.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,18 +39,28 @@ final class IdTreeWalk implements Walk {
   private final StreamId passed = new StreamId();
   private boolean begun;
 
-  /** Address of the tree state. Read only while {@link #unchanged} is nonzero. */
+  /**
+   * The address of the tree that is being saved. It is no longer accessed once {@link #unchanged}
+   * is 0.
+   */
   private long state;
 
-  /** Number of unsaved blocks in the tree that are unchanged since the snapshot point. */
+  /**
+   * The number of blocks that still have to be saved directly from the tree, because no command has
+   * changed them.
+   */
   private long unchanged;
 
   /**
-   * Address of the tree that records the IDs changed during the snapshot; 0 until the first change.
+   * The address of a second tree, which holds a note for each block that changed before the
+   * iteration reached it. It is 0 until the first such change.
    */
   private long notes;
 
-  /** Starts a snapshot of a non-empty tree, and reserves a gap in the output for its blocks. */
+  /**
+   * Starts saving a non-empty tree. Reserves a place in the output ({@link SliceSink#leaveGap}) to
+   * which the tree's blocks are written later.
+   */
   IdTreeWalk(StreamWalks walks, long state, SliceSink sink, Form form) {
     this.walks = walks;
     this.memory = walks.memory;
@@ -161,8 +173,8 @@ final class IdTreeWalk implements Walk {
         }
         form.save(owed, sink);
       }
-      // A skipped ID may belong to a block that was saved early, so the next block must set its own
-      // output position.
+      // If nothing was written for this ID, saveNow() may have written its block earlier. The next
+      // block must sort after that one, so it needs an explicit output position.
       placed = owed != 0;
       left -= owed == 0 ? NOTE_BYTES : memory.accountedBytesOf(owed);
       pass(noted ? note : block);

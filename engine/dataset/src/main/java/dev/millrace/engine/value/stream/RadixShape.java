@@ -21,7 +21,7 @@ final class RadixShape {
     long before = others.floor(millis, sequence);
     long behind = others.ceiling(millis, sequence);
     if (before == 0 && behind == 0) {
-      return 1; // a compressed node and a leaf replace the empty root
+      return 1; // the first ID turns one node (the empty root) into two
     }
     // Depth at which the ID branches off from its nearest neighbour.
     int depth = Math.max(shared(before, millis, sequence), shared(behind, millis, sequence));

@@ -24,9 +24,9 @@ final class StreamCompaction {
   private static final int TREES_OF_CONSUMERS = 6;
 
   /**
-   * A consumer with more pending entries than this is not moved, because a move must update a
-   * pointer in every pending entry within one step. Little is lost: the consumer's own block is
-   * then under 2 % of the consumer's total memory.
+   * Defragmentation skips a consumer that has more pending entries than this. Every pending entry
+   * points to its consumer, and a move would have to update all those pointers in one step.
+   * Skipping costs little, because the unmoved block is under 2 % of such a consumer's memory.
    */
   private static final int FOLLOWING_MAX = 128;
 
@@ -115,8 +115,8 @@ final class StreamCompaction {
     if (!mover.shouldMove(pending)) {
       return pending;
     }
-    // Find the entry in the consumer's tree before moving it, because the search reads the old
-    // address.
+    // Look up the pending entry in the consumer's tree before the entry is moved. The lookup reads
+    // the entry at its old address.
     IdTree tree = pendingOf(consumer);
     long found = tree.ceiling(StreamPending.millis(pending), StreamPending.sequence(pending));
     assert found == pending : "a pending entry that its consumer does not have";

@@ -66,8 +66,8 @@ public final class StreamConsumer {
   }
 
   /**
-   * Whether this is the unnamed consumer that only holds entries {@link StreamPending#isReleased
-   * released} by XNACK.
+   * Whether this is the placeholder consumer, whose name is empty. It exists only to own the
+   * pending entries that XNACK has {@link StreamPending#isReleased released}.
    */
   public static boolean isPlaceholder(long consumer) {
     return nameLength(consumer) == 0 && seenMillis(consumer) == 0;

@@ -110,13 +110,16 @@ public final class StreamGroup {
     if (read != UNKNOWN && !StreamHead.hasGapsFrom(stream, millis, sequence)) {
       entriesRead(group, read + 1);
     } else if (StreamHead.added(stream)
-        != 0) { // the counter can overflow to a negative value after a huge XSETID
+        != 0) { // not "> 0": the count can overflow after a huge XSETID
       entriesRead(group, StreamHead.addedUpTo(stream, millis, sequence));
     }
     last(group, millis, sequence);
   }
 
-  /** As {@link #lag}, by the rules of Redis 8, which do not count trimmed entries. */
+  /**
+   * The Redis 8 variant of {@link #lag}. Entries that were trimmed before the consumer group read
+   * them do not count as lag.
+   */
   public static long lagWithoutTrimmed(long stream, long group) {
     if (StreamHead.added(stream) == 0 || StreamHead.length(stream) == 0) {
       return 0;
@@ -131,7 +134,10 @@ public final class StreamGroup {
     return read == UNKNOWN ? NO_LAG : StreamHead.added(stream) - read;
   }
 
-  /** As {@link #delivered}, by the rules of Redis 8, which count trimmed entries as read. */
+  /**
+   * The Redis 8 variant of {@link #delivered}. Trimmed entries count as read, even if the consumer
+   * group never received them.
+   */
   public static void deliveredPastTrimmed(long stream, long group, long millis, long sequence) {
     if (hasExactCount(stream, group) && !isBeforeFirst(stream, group)) {
       entriesRead(group, entriesRead(group) + 1);

@@ -179,7 +179,7 @@ public final class StreamGroups {
     return ids.open(stream, group + StreamGroup.PENDING).find(millis, sequence);
   }
 
-  /** The first entry pending in a group at or after an ID, or 0. */
+  /** Returns the consumer group's first pending entry whose ID is at least the given one, or 0. */
   public long pendingFrom(long stream, long group, long millis, long sequence) {
     return ids.open(stream, group + StreamGroup.PENDING).ceiling(millis, sequence);
   }
@@ -214,8 +214,8 @@ public final class StreamGroups {
   }
 
   /**
-   * Records the delivery of a pending entry to a consumer. If that consumer already owns the entry,
-   * a {@link #nextPending} iteration stays valid.
+   * Records the delivery of a pending entry to a consumer. May be called during a {@link
+   * #nextPending} iteration if that consumer already owns the entry.
    */
   public void deliver(
       long stream, long group, long pending, long consumer, long atMillis, long deliveries) {

@@ -141,8 +141,8 @@ public final class StreamHead {
   }
 
   /**
-   * Whether an entry at or after this ID has been deleted. If so, entry counts from this ID onward
-   * are not exact.
+   * Whether an entry at or after this ID has been deleted. If so, the stream's counters cannot tell
+   * exactly how many entries follow the ID.
    */
   static boolean hasGapsFrom(long stream, long millis, long sequence) {
     long deletedMillis = deletedMillis(stream);

@@ -48,8 +48,8 @@ public final class StreamIdleIndex {
   }
 
   /**
-   * Returns the sequence number for the next entry released by XNACK. It sorts after all entries
-   * that the group has already released.
+   * Returns the rank for the next pending entry that XNACK releases. Ranks record the order in
+   * which a consumer group's entries were released, so the result follows the highest rank in use.
    */
   public long nextReleaseRank(long group) {
     open(group).seek(0, Tree.BEFORE_ALL, cursor);
@@ -76,7 +76,7 @@ public final class StreamIdleIndex {
     }
   }
 
-  /** The position of an entry, or -1. */
+  /** Returns the position of a pending entry in the index, or -1 if it is not indexed. */
   long positionOf(long group, long pending) {
     return StreamGroup.isIndexed(group) ? open(group).rank(order(pending), pending) : -1;
   }

@@ -4,10 +4,12 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * Checks that a well-formed listpack from a client is also a valid stream node. It must have
- * integers where expected, correct counts and ascending IDs. Deleted entries are exempt from the
- * order check, because after XSETID newer entries can have lower IDs. A valid node can be traversed
- * in both directions without going out of bounds.
+ * Checks that a well-formed listpack from a client is also a valid stream node. A valid node has
+ * integers where expected, correct counts and ascending IDs. It can be traversed in both directions
+ * without going out of bounds.
+ *
+ * <p>The IDs of deleted entries need not be in order. XSETID can lower the stream's last ID, so a
+ * newer entry can have a lower ID than a deleted one.
  *
  * <p>Owned by: one thread.
  */
@@ -28,8 +30,8 @@ final class StreamNodeCheck {
   }
 
   /**
-   * Whether this ID is valid as the stream's last ID: no live entry checked so far has a higher
-   * one.
+   * Whether this ID can be the stream's last ID. It must be at least as high as the ID of every
+   * live entry checked so far.
    */
   boolean isLast(long millis, long sequence) {
     return !anyNode || previous.compareTo(millis, sequence) <= 0;
@@ -71,7 +73,7 @@ final class StreamNodeCheck {
       }
       live--;
       if (id.compareTo(previous) <= 0) {
-        return false; // also rejects the invalid ID 0-0
+        return false; // previous starts at 0-0, so this also rejects the invalid ID 0-0
       }
       previous.set(id);
     }

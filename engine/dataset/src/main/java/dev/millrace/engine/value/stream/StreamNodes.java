@@ -8,8 +8,8 @@ import dev.millrace.engine.struct.Listpack;
 import dev.millrace.engine.value.EncodingLimits;
 
 /**
- * The nodes that hold a stream's entries. Each is a block containing an ID and a listpack that is
- * byte-for-byte in Redis's format.
+ * The nodes that hold a stream's entries. A node is one memory block with an ID and a listpack. The
+ * listpack has exactly Redis's format.
  *
  * <pre>
  *   node      | millis | sequence | listpack |      16-byte ID of the node's original first entry
@@ -21,8 +21,10 @@ import dev.millrace.engine.value.EncodingLimits;
  *   parts     number of preceding elements in the entry, for reverse traversal
  * </pre>
  *
- * <p>A deleted entry remains as a tombstone until its whole node is removed or, in a long stream,
- * {@link #purge purged}. Owned by: executor thread.
+ * <p>Deleting an entry only flags it. The entry stays in the listpack until its whole node is
+ * removed. In a long stream, {@link #purge} may remove it earlier.
+ *
+ * <p>Owned by: executor thread.
  */
 final class StreamNodes {
   /** Bytes of the ID before the listpack. */
@@ -91,8 +93,8 @@ final class StreamNodes {
     of(stream);
     long node = nodes.last();
     boolean sameFields = true;
-    // Do not create a second node with the same ID. A deleted entry's ID can be reused, because
-    // XSETID can lower the last ID.
+    // Start a new node when the last one is full, unless a node with this ID already exists. That
+    // can happen after XSETID has lowered the last ID, so that a deleted entry's ID is used again.
     if (node == 0 || (isFull(node, textBytes(fields)) && nodes.find(millis, sequence) == 0)) {
       node = create(stream, millis, sequence, fields);
     } else {
@@ -272,9 +274,11 @@ final class StreamNodes {
   }
 
   /**
-   * Removes the deleted entries from the current node of {@link #nodes} if they make up at least a
-   * third of it. The stream's last node is skipped, because deleted entries count when deciding
-   * whether that node is full.
+   * Removes a node's deleted entries if they make up at least a third of its entries. The cursor of
+   * {@link #nodes} must be on that node.
+   *
+   * <p>The stream's last node is never purged. Deleted entries count toward a node's size limits,
+   * so purging that node would change where the next node begins.
    */
   private void purgeIfSparse(long stream, long node) {
     long lp = listpack(node);
@@ -287,8 +291,9 @@ final class StreamNodes {
   }
 
   /**
-   * Removes the deleted entries from a listpack. The last entry's ID is kept even if that entry is
-   * deleted. Trimming by MINID needs this ID to stop at the same node as Redis.
+   * Removes the deleted entries from a listpack. If the last entry is deleted, its ID is kept. A
+   * MINID trim looks at the last ID of each node, and without that ID it could stop at a different
+   * node than Redis does.
    */
   private void purge(long lp) {
     int deletedPosition = Listpack.next(lp, Listpack.first(lp));
@@ -314,7 +319,10 @@ final class StreamNodes {
     Listpack.replace(lp, deletedPosition, deleted);
   }
 
-  /** Replaces each field and value of the last entry with 0, the smallest possible element. */
+  /**
+   * Shrinks a node's last entry, which is deleted but must keep its ID. Each field and value is
+   * replaced with 0, the smallest listpack element.
+   */
   private void blankLastEntry(long lp, int flagsPosition) {
     int head = (integer(lp, flagsPosition) & SAME_FIELDS) != 0 ? ENTRY_HEAD : ENTRY_HEAD + 1;
     int position = Listpack.last(lp);
@@ -359,7 +367,7 @@ final class StreamNodes {
     walks.freeNode(stream + StreamHead.NODES, node);
   }
 
-  /** Frees some nodes of an unreachable stream; returns whether more remain. */
+  /** Frees some nodes of a deleted stream; returns whether more remain. */
   boolean freeSome(long stream, long effort, EntryVisitor free) {
     return of(stream).freeSome(effort, free);
   }

@@ -16,8 +16,9 @@ public final class StreamPending {
   static final int BYTES = 40;
 
   /**
-   * The lowest real delivery time (a date in 1987). Lower values in that field give the order of
-   * entries released by XNACK.
+   * The boundary between the two uses of the delivery time field. Real times are at least this high
+   * (it is a date in 1987). An entry that XNACK has released stores a lower number, its rank; see
+   * {@link #isReleased}.
    */
   static final long RELEASE_RANKS = 1L << 39;
 
@@ -47,8 +48,8 @@ public final class StreamPending {
   }
 
   /**
-   * The raw delivery time field, as saved and propagated. For an entry released by XNACK, it holds
-   * the position in release order.
+   * Returns the delivery time field as it is saved and propagated. If XNACK has released the entry,
+   * the field holds a rank instead of a time; see {@link #isReleased}.
    */
   public static long storedMillis(long pending) {
     return Memory.getLong(pending + DELIVERED);
@@ -75,9 +76,12 @@ public final class StreamPending {
   }
 
   /**
-   * Whether XNACK has released the entry. Redis 7.0 requires an owner for every pending entry, so a
-   * released entry belongs to the consumer with the empty name. The entry's delivery time field
-   * holds its position in release order, so that the order is replicated and saved to RDB files.
+   * Whether XNACK has released the entry, that is, taken it away from its consumer.
+   *
+   * <p>Redis 7.0 requires an owner for every pending entry, so a released entry is assigned to the
+   * consumer with the empty name. Released entries are also numbered in the order of their release.
+   * This number, the rank, is stored in the delivery time field, so that it is replicated and saved
+   * to RDB files.
    */
   public static boolean isReleased(long pending) {
     return isReleaseRank(storedMillis(pending))
@@ -86,16 +90,17 @@ public final class StreamPending {
   }
 
   /**
-   * Whether a stored delivery time is low enough to be a position in XNACK release order. This
-   * applies only to entries of the consumer with the empty name.
+   * Whether a value of the delivery time field is low enough to be a rank rather than a time; see
+   * {@link #isReleased}. The value is a rank only if the entry also belongs to the consumer with
+   * the empty name.
    */
   public static boolean isReleaseRank(long millis) {
     return millis >= 0 && millis < RELEASE_RANKS;
   }
 
   /**
-   * Returns the delivery count plus one. The count saturates at the maximum, which marks an entry
-   * as permanently failed (XNACK FATAL).
+   * Returns the delivery count plus one. A count of {@link Long#MAX_VALUE} is returned unchanged;
+   * XNACK FATAL uses that value to mark an entry as permanently failed.
    */
   public static long nextDeliveries(long pending) {
     long deliveries = deliveries(pending);

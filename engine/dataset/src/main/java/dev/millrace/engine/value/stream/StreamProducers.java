@@ -6,8 +6,9 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.value.EncodingLimits;
 
 /**
- * Deduplication state for {@code XADD IDMP}: for each producer of a stream, the idempotent IDs of
- * its latest entries. These blocks are allocated only if the stream uses the feature.
+ * The state with which {@code XADD IDMP} detects duplicates. A producer sends an idempotent ID with
+ * each entry. For each producer, the stream keeps records that map the latest idempotent IDs to
+ * entry IDs. The memory blocks below are allocated only if the stream uses this feature.
  *
  * <pre>
  * state     0 long duration in seconds   8 long records per producer   (0: as configured)
@@ -42,8 +43,8 @@ public final class StreamProducers {
   private static final int RECORD_NAME = 32;
 
   /**
-   * How many producers each XADD checks for expired records. It is more than one, so that idle
-   * producers are removed faster than new ones appear.
+   * How many other producers each XADD checks for expired records. An XADD adds at most one
+   * producer, so checking two removes idle producers faster than new ones appear.
    */
   private static final int SWEPT_PER_ADD = 2;
 
@@ -62,8 +63,8 @@ public final class StreamProducers {
   }
 
   /**
-   * Whether the stream has deduplication state, which is created with its first record or custom
-   * limit.
+   * Whether the stream has deduplication state. The state is created when the first record is added
+   * or a custom limit is set.
    */
   public static boolean exist(long stream) {
     return state(stream) != 0;
@@ -190,10 +191,13 @@ public final class StreamProducers {
     return producer == 0 ? 0 : names.open(stream, producer + RECORDS).find(key, keyLength);
   }
 
-  /** Records that a producer's idempotent ID belongs to the entry {@code id}. */
+  /**
+   * Adds a deduplication record, which maps a producer's idempotent ID to the stream entry {@code
+   * id}.
+   */
   public void add(long stream, long name, int nameLength, long key, int keyLength, StreamId id) {
-    // If this ID still has a record here, the master has already expired that record and all older
-    // ones. Drop them too.
+    // A replica may still have a record for this idempotent ID. The master accepted the ID again,
+    // so it must have expired that record and all older ones. Drop them here too.
     while (find(stream, name, nameLength, key, keyLength) != 0) {
       dropOldest(stream, producers(stream).find(name, nameLength));
     }

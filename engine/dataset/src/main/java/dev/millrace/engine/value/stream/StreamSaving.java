@@ -17,8 +17,8 @@ import dev.millrace.engine.value.WalkSequence;
  */
 final class StreamSaving {
   /**
-   * A pending list of up to this size is written in one step, which is cheaper than saving it
-   * incrementally.
+   * A list with at most this many pending entries is saved in one step, which is cheaper than
+   * saving it incrementally.
    */
   private static final int PENDING_AT_ONCE = 8;
 

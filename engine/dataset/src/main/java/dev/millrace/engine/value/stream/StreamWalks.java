@@ -84,7 +84,7 @@ final class StreamWalks {
     }
   }
 
-  // Change notifications; a tree is identified by its state address
+  // The methods below report changes to a tree. The parameter "state" is the tree's address.
 
   void added(long state, long block) {
     IdTreeWalk walk = of(state);

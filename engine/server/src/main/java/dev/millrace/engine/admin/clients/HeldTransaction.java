@@ -38,8 +38,8 @@ final class HeldTransaction implements Client.Blocker {
   private boolean executed;
   private int unanswered;
 
-  // The withheld reply buffers, and how many bytes have been copied back to the client: in total,
-  // and from the first buffer.
+  // The chain of reply buffers that is being withheld from the client. "copied" counts all bytes
+  // copied back to the client so far, and "copiedOfFirst" counts those from the first buffer.
   private @Nullable ReplyBuffer held;
   private long copied;
   private int copiedOfFirst;
@@ -49,7 +49,10 @@ final class HeldTransaction implements Client.Blocker {
     this.client = client;
   }
 
-  /** Returns the instance for a client that is running EXEC, creating it if necessary. */
+  /**
+   * Returns the HeldTransaction for the client's running EXEC. The first call creates it and blocks
+   * the client.
+   */
   static HeldTransaction of(Clients clients, Client client) {
     if (client.blocker() instanceof HeldTransaction begun) {
       return begun;
@@ -70,7 +73,10 @@ final class HeldTransaction implements Client.Blocker {
     afterwards.add(work);
   }
 
-  /** Supplies the reply of one deferred command. */
+  /**
+   * Records the reply of a command whose background work has finished. After the last such reply,
+   * the EXEC reply is sent.
+   */
   void answered(Waiting waiting, Consumer<Client> answer) {
     for (Gap gap : gaps) {
       if (gap.waiting == waiting) {
@@ -83,8 +89,8 @@ final class HeldTransaction implements Client.Blocker {
 
   @Override
   public void executed(long replyStart) {
-    // Replies to commands before EXEC are not delayed. They are sent at the end of this executor
-    // loop iteration.
+    // Withhold the client's pending output, but give back everything before the EXEC reply. Those
+    // earlier replies are sent as usual, at the end of this executor loop iteration.
     held = client.reply().take();
     outstanding(held == null ? 0 : held.chainMemoryBytes());
     copyUpTo(replyStart);

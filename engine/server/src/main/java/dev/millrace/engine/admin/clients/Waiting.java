@@ -48,7 +48,10 @@ public final class Waiting implements Client.Blocker {
     return waiting;
   }
 
-  /** Marks the wait as possibly endless, so that it is cancelled when the client's input closes. */
+  /**
+   * Declares that this wait might never end. The wait is then cancelled if the client closes its
+   * sending side of the connection.
+   */
   public void mayNeverEnd() {
     openEnded = true;
   }
@@ -65,7 +68,10 @@ public final class Waiting implements Client.Blocker {
     }
   }
 
-  /** Ends the wait with a reply, unless the client is gone. On the executor thread. */
+  /**
+   * Writes the reply and ends the wait. Does nothing if the client has disconnected. Must be called
+   * on the executor thread.
+   */
   public void end(Consumer<Client> reply) {
     if (over) {
       return;

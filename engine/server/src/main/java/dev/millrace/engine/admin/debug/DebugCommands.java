@@ -314,7 +314,7 @@ public final class DebugCommands implements CommandGroup {
       throw BAD_RELOAD;
     }
     Waiting waiting = Waiting.begin(clients, call);
-    // Existing keys are replaced whether or not MERGE is given.
+    // MERGE affects only function libraries. Keys from the file always replace existing keys.
     waiting.start(() ->
         actions.reload(
             !options.contains("nosave"),

@@ -18,10 +18,10 @@ import java.util.zip.CRC32C;
 /**
  * Computes a dataset's DEBUG DIGEST from its RDB, independent of key order.
  *
- * <p>To help locate differences, keys are divided into {@value #PARTS} partitions by the low bits
- * of their CRC-32C. Each partition gets its own digest, and so does each key in selected
- * partitions. Unlike DEBUG DIGEST, these digests also cover consumer groups and the expiry times of
- * keys and fields.
+ * <p>Finer digests help to find where two datasets differ. The keys are divided into {@value
+ * #PARTS} partitions by the low bits of their CRC-32C, and each partition gets a digest. The caller
+ * can also request one digest per key for chosen partitions. Unlike DEBUG DIGEST, these finer
+ * digests also cover consumer groups and the expiry times of keys and fields.
  *
  * <p>Owned by: one thread; any thread may read the finished result.
  */

@@ -46,7 +46,7 @@ final class ValueDigest {
   private final Sha1Mix sha1;
   private final Element element = new Element();
 
-  // Digest of the parts of the current value that Redis's digest ignores.
+  // A second digest, for the data that DEBUG DIGEST ignores, such as consumer groups.
   private final byte[] beside = new byte[Sha1Mix.BYTES];
 
   ValueDigest(Sha1Mix sha1) {
@@ -217,7 +217,7 @@ final class ValueDigest {
   }
 
   /**
-   * Adds a pair to the digest.
+   * Adds a pair, such as a hash field and its value, to the digest.
    *
    * @param one digest of both elements; modified in place
    * @param firstAlone digest of the first element only; modified in place

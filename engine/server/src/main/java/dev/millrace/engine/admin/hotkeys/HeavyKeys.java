@@ -52,8 +52,9 @@ final class HeavyKeys {
       }
       lightest = Math.min(lightest, weights[first + way] * WAYS + way);
     }
-    // Replacing a tracked key is expensive, so a low-weight command does it only with a small
-    // probability. A hot key has so many commands that it still gets in soon.
+    // Replacing a tracked key is expensive. If this command weighs far less than the bucket's
+    // lightest key, replace that key only occasionally, at random. A hot key gets many tries, so it
+    // is still tracked soon.
     if (weight * ADMISSION_ODDS < lightest / WAYS && random.nextInt(ADMISSION_ODDS) != 0) {
       return;
     }
@@ -73,7 +74,9 @@ final class HeavyKeys {
     return total;
   }
 
-  /** The heaviest keys, in descending order. */
+  /**
+   * Returns up to {@code count} keys with the highest weight (CPU time or bytes), highest first.
+   */
   List<Key> top(int count) {
     return IntStream.range(0, ENTRIES)
         .filter(entry -> ownWeight(entry) > 0)

@@ -149,7 +149,7 @@ public final class HotKeys implements CommandGroup, Periodic {
     return named(name, summary)
         .flags(CommandFlag.ADMIN, CommandFlag.NOSCRIPT)
         .handledBy(call -> {
-          tick(call.serverMillis()); // check DURATION, as an idle server ticks only once a second
+          tick(call.serverMillis()); // DURATION may be over; idle servers tick once a second
           handler.run(call);
         });
   }

@@ -32,7 +32,8 @@ public final class Rates implements Periodic {
     if (lastMillis != 0 && elapsed <= 0) {
       return;
     }
-    // An idle server ticks less often, so fill in every sample since the previous tick.
+    // An idle server ticks less often than every 100 ms. Store the same rate for every sample
+    // interval that has passed since the previous tick.
     int count = lastMillis == 0 ? 0 : Math.clamp(elapsed / SAMPLE_MILLIS, 1, SAMPLES);
     for (int i = 0; i < last.length; i++) {
       long now = counters.get(i).getAsLong();

@@ -12,8 +12,8 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
   private static final long LRU_CLOCK_MAX = (1 << 24) - 1;
 
   /**
-   * Holds facts about this process. It is initialized lazily on the first INFO, because that reads
-   * several files in /proc.
+   * Facts about this process. Collecting them reads several files in /proc, so this holder class
+   * defers the work until the first INFO.
    */
   private static final class ThisProcess {
     static final long ID = ProcessHandle.current().pid();

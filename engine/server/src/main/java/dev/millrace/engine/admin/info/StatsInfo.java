@@ -115,7 +115,8 @@ public final class StatsInfo {
     out.field("pubsub_channels", messaging.pubSub().channels());
     out.field("pubsub_patterns", messaging.pubSub().patterns());
     out.field("pubsubshard_channels", messaging.pubSub().shardChannels());
-    // Millrace does not fork; starting a snapshot is reported as the equivalent.
+    // Millrace does not fork. The fork fields instead report how long the last snapshot took to
+    // start, and how many snapshots were started.
     out.field("latest_fork_usec", TimeUnit.NANOSECONDS.toMicros(server.lastCutNanos()));
     out.field("total_forks", server.cuts());
     out.field("migrate_cached_sockets", statistics.migrateSockets().get());

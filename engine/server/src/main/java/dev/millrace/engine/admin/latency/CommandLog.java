@@ -26,7 +26,7 @@ final class CommandLog {
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
   private long nextId;
 
-  /** A negative threshold turns the log off. */
+  /** Creates an empty command log. It records nothing while the threshold is negative. */
   CommandLog(NumberDirective threshold, NumberDirective maxLength) {
     this.threshold = threshold;
     this.maxLength = maxLength;

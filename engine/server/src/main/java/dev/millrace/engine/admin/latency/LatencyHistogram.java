@@ -86,8 +86,8 @@ public final class LatencyHistogram {
       if (inRow > 0) {
         cumulative += inRow;
         told++;
-        // Label the bucket as Redis does, 1/128 above the power of two, because monitoring tools
-        // match buckets by label.
+        // Report the same upper bound as Redis, which is the power of two plus 1/128 of it.
+        // Monitoring tools identify a bucket by this number.
         long power = 1L << (UNIT_BITS + row);
         visitor.count((power + power / 128 - 1) / 1000, cumulative);
       }

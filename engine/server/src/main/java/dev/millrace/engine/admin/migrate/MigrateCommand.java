@@ -258,7 +258,8 @@ public final class MigrateCommand implements CommandGroup {
   private void finish(Running running, @Nullable Outcome outcome) {
     String refusal =
         outcome == null ? MigrateExchange.NOT_CONNECTED : deleteArrived(running, outcome);
-    // Unlock first, so that waiting clients run before the caller's next MIGRATE.
+    // Unlock the keys before replying. The clients that waited for them then run before the caller
+    // can start another MIGRATE.
     clients.pauses().migratingKeys().unlock(clients, running.waiters());
     running
         .caller()

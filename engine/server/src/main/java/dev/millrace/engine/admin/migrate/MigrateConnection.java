@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to a MIGRATE target. A watchdog closes the connection after {@value #IDLE_MILLIS} ms
- * idle, or if the target stops reading. Socket writes have no timeout, so without the watchdog a
- * stalled target would keep the keys locked.
+ * A connection to a MIGRATE target. A watchdog thread closes the connection when it has been idle
+ * for {@value #IDLE_MILLIS} ms, or when the target stops reading. Socket writes have no timeout, so
+ * a stalled target would otherwise keep the migrating keys locked forever.
  *
  * <p>Threads: the thread that does MIGRATE's network I/O, and the watchdog.
  */
@@ -47,7 +47,7 @@ final class MigrateConnection implements AutoCloseable {
     return client;
   }
 
-  /** Restarts the timeout, because something was written or read. */
+  /** Restarts the watchdog's timeout. Call after each successful read or write. */
   void progressed() {
     allow(timeoutMillis);
   }

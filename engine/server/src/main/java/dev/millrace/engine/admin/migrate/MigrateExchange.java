@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The requests that one MIGRATE sends to its target. The executor adds the keys, and another thread
- * then sends them once. On a new connection, AUTH and SELECT must succeed before the first key is
- * sent, so that no key lands in the wrong database. Values stay off-heap until this object is
- * closed.
+ * then sends them. An instance is used only once, and keeps the values off-heap until it is closed.
+ *
+ * <p>On a new connection, AUTH and SELECT must succeed before the first key is sent, so that no key
+ * lands in the wrong database.
  */
 final class MigrateExchange implements AutoCloseable {
   static final String NOT_CONNECTED = "IOERR error or timeout connecting to the client";
@@ -26,8 +27,8 @@ final class MigrateExchange implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 * 1024;
 
   /**
-   * The maximum number of pipelined requests. This many replies fit into a socket buffer, so
-   * writing the requests cannot deadlock.
+   * The maximum number of requests to send before reading their replies. That many replies fit into
+   * a socket buffer, so the two servers cannot deadlock with both waiting to write.
    */
   private static final int PIPELINED_MAX = 256;
 

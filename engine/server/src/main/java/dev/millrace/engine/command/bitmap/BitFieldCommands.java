@@ -43,7 +43,7 @@ final class BitFieldCommands implements CommandGroup {
   private final BitArguments arguments;
   private final Scratch scratch;
 
-  // Results of the validation pass.
+  // Set by check(), which validates the arguments before any operation runs.
   private int operations;
   private long highestBitWritten;
 
@@ -210,7 +210,8 @@ final class BitFieldCommands implements CommandGroup {
     long entry = BitString.findForWrite(call);
     long bytes = (highestBitWritten >>> 3) + 1;
     boolean grows = BitString.length(entry) < bytes;
-    // Only extend the string here; each operation prepares its own byte range for writing.
+    // Grow the string to its final length, without announcing a write to any bytes. Each SET or
+    // INCRBY calls prepare() again for the bytes that it changes.
     entry = BitString.prepare(call, entry, bytes, bytes);
     long address = Entry.valueAddress(entry);
     long length = Entry.valueLength(entry);

@@ -45,8 +45,8 @@ final class BitOperationCommand implements CommandGroup {
     ONE;
 
     /**
-     * Whether the operation was added in Redis 8.2. If so, its result is propagated instead of the
-     * command.
+     * Whether the operation was added in Redis 8.2. Older servers do not know such an operation, so
+     * its result is propagated instead of the BITOP command.
      */
     boolean isLater() {
       return compareTo(NOT) > 0;
@@ -175,8 +175,8 @@ final class BitOperationCommand implements CommandGroup {
   }
 
   /**
-   * Computes the BITOP result. The memory after the result is scratch space: first for formatting
-   * an integer source, then for the ONE operation.
+   * Computes the BITOP result. Two scratch areas follow the result in memory. The first holds the
+   * digits of an integer-encoded source. The second is used only by BITOP ONE.
    */
   private void combine(Kind kind, int count, long result, long length) {
     switch (kind) {
@@ -203,7 +203,8 @@ final class BitOperationCommand implements CommandGroup {
     long n = BitString.length(sources[first]);
     long source = BitString.address(sources[first], result + length);
     int next = first + 1;
-    // Two integer-encoded sources cannot be combined directly, because they share one digit buffer.
+    // Combine the first two sources directly if they have the same length. Short sources are
+    // excluded: both might be integer-encoded, and there is only one buffer for their digits.
     if (next < count && n > Decimal.MAX_LENGTH && BitString.length(sources[next]) == n) {
       combiner.combine(
           operation, source, BitString.address(sources[next++], result + length), result, n);

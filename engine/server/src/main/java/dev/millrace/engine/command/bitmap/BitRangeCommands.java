@@ -80,8 +80,9 @@ final class BitRangeCommands implements CommandGroup {
   }
 
   /**
-   * Looks up the string. Since Redis 7.4 a range error takes precedence over WRONGTYPE. For a
-   * missing key the range is still ignored, as in 7.0.
+   * Looks up the string. If the key has the wrong type and the range is invalid too, reports the
+   * range error, as Redis does since 7.4. If the key is missing, the range is not checked, as in
+   * Redis 7.0.
    *
    * @param start argument index of the range start
    */

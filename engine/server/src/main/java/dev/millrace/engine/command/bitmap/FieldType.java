@@ -37,7 +37,7 @@ final class FieldType {
       throw BAD_TYPE;
     }
     int digits = 0;
-    // Stop at the first NUL byte, as C does.
+    // Stop at the first NUL byte, because Redis reads this argument as a C string.
     while (digits < length - 1 && Memory.getByte(address + 1 + digits) != 0) {
       digits++;
     }
@@ -73,15 +73,15 @@ final class FieldType {
       return increment > 0 ? 1 : -1;
     }
     if (type < 0) {
-      // Match a Redis quirk: a value so negative that (max - value) overflows counts as above the
-      // maximum.
+      // Match a Redis quirk. For a very negative value, (max - value) overflows, and Redis then
+      // treats the value as too large rather than too small.
       if (increment == 0 && sum < 0 && max(type) - sum < 0) {
         return bits(type) < Long.SIZE ? 1 : 0;
       }
       return sum > max(type) ? 1 : sum < min(type) ? -1 : 0;
     }
-    // For unsigned types, SET treats a negative value as a huge unsigned number. A negative INCRBY
-    // result is an underflow.
+    // The type is unsigned. For SET (increment 0), a negative value is read as a huge unsigned
+    // number, so it overflows. For INCRBY, a negative result underflows.
     boolean isAbove = increment == 0 ? Long.compareUnsigned(sum, max(type)) > 0 : sum > max(type);
     return isAbove ? 1 : sum < 0 ? -1 : 0;
   }

@@ -45,7 +45,7 @@ public final class BlockTimeout {
       throw NOT_A_FLOAT;
     }
     long millis = seconds.times(MILLIS_PER_SECOND).ceiling();
-    // Overflow yields Long.MIN_VALUE.
+    // ceiling() returns Long.MIN_VALUE if the result does not fit in a long.
     if (millis == Long.MIN_VALUE && Memory.getByte(address) != '-' && !call.repliesAsRedis70()) {
       throw OUT_OF_RANGE;
     }

@@ -34,8 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * DUMP and RESTORE. RESTORE is propagated with an absolute expiry time (ABSTTL) instead of a TTL,
- * and a payload from a newer version is propagated in Redis 7.0 format.
+ * DUMP and RESTORE. RESTORE is rewritten in two ways before it is propagated. A TTL becomes an
+ * absolute expiry time (ABSTTL). A payload in a newer RDB format is converted to the format of
+ * Redis 7.0.
  *
  * <p>Owned by: executor thread.
  */
@@ -312,8 +313,8 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Returns the error message hint on how to skip unsupported values. Ordinary clients get no hint,
-   * because their RESTORE is never skipped.
+   * Returns a suffix for the error message that suggests {@code skip-unsupported-types}. The suffix
+   * is empty for ordinary clients, because that setting does not apply to their RESTORE commands.
    */
   private static String hint(Call call, boolean absent) {
     return absent && call.client().isMasterOrInternal() ? " (" + SkippedData.HINT + ")" : "";
@@ -326,11 +327,13 @@ final class DumpCommands implements CommandGroup {
 
   /**
    * Creates the error for an unsupported value type. If {@code inReply} is true, the error names
-   * the type and key. Otherwise they go to the server log, and the error is Redis's generic one.
+   * the type and the key. Otherwise this method writes those details to the server log, and returns
+   * Redis's generic error.
    */
   private CommandError unsupported(Call call, String type, boolean inReply) {
     String key = call.request().text(1, KEY_SHOWN_BYTES).replaceAll("\\p{Cntrl}", ".");
-    // Redact the key as for the server log, because errors in commands from the master are logged.
+    // Apply hide-user-data-from-log even to the error reply. If the command came from the master,
+    // that reply ends up in the server log.
     String named = type + ", in key \"" + UserData.forLog(key) + "\"";
     if (inReply) {
       return new CommandError(BAD_FORMAT.reply() + ": " + named);

@@ -198,8 +198,8 @@ final class ExpireCommands implements CommandGroup {
   }
 
   /**
-   * Propagates the command as PEXPIREAT. As in Redis, the NX/XX/GT/LT options are kept; they are
-   * also satisfied on replay.
+   * Propagates the command as PEXPIREAT. As in Redis, the NX/XX/GT/LT conditions are included. That
+   * is safe, because a condition that held on the master also holds when the command is replayed.
    */
   private static void propagate(Call call, long at) {
     Effects effect = call.effect(call.argc());

@@ -134,8 +134,8 @@ public final class SlotDeletion implements CommandGroup {
 
   private static void deleteEntry(Call call, Database database, long entry) {
     long hash = call.keyspace().hashOf(entry);
-    // Report the change before deleting, while the key name is still in memory. This is safe,
-    // because affected clients are only flagged here and run later.
+    // Report the change first, because deleting the entry frees the key name. No client can see the
+    // key in between: keyChanged() only flags the affected clients, which run later.
     call.keyChanged(database, Entry.keyAddress(entry), Entry.keyLength(entry), hash);
     database.delete(entry, hash);
     call.changed();

@@ -22,8 +22,8 @@ final class GeoShape {
   private static final double MERCATOR_MAX = 20037726.37;
 
   /**
-   * Latitude thresholds, in degrees. Geohash cells get narrower toward the poles, so each threshold
-   * lowers the precision by one step.
+   * Latitudes, in degrees, beyond which the search uses larger geohash cells. Cells get narrower
+   * toward the poles, so the precision drops by one step beyond each of these latitudes.
    */
   private static final double NARROW = 66;
 
@@ -88,8 +88,8 @@ final class GeoShape {
     double halfHeight = unit * (isBox ? height / 2 : radius);
     double halfWidth = unit * (isBox ? width / 2 : radius);
     double up = GeoDistance.degrees(halfHeight / GeoDistance.EARTH_RADIUS);
-    // Convert the width to degrees at the shape's edge nearest the pole, where it spans the most
-    // longitude.
+    // Convert the width from metres to degrees of longitude. The same width spans more degrees
+    // closer to a pole, so use the latitude of the edge that is nearest the pole.
     double parallel = latitude < 0 ? latitude - up : latitude + up;
     double across =
         GeoDistance.degrees(

@@ -61,8 +61,8 @@ final class ExpiryOptions {
     if (first == 0) {
       throw NamedFields.ABSENT;
     }
-    // Accept several conditions from a master, because Valkey allows XX together with GT or LT, as
-    // EXPIRE does.
+    // A client may give only one condition, but a master may send several. A Valkey master accepts
+    // XX together with GT or LT, as EXPIRE does.
     if (Integer.bitCount(conditions) > 1 && !call.client().isMasterOrInternal()) {
       throw TWO_CONDITIONS;
     }

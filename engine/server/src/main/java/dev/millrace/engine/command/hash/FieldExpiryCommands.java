@@ -36,10 +36,12 @@ final class FieldExpiryCommands implements CommandGroup {
   private static final long LATEST_MILLIS = (1L << 46) - 1;
 
   /**
-   * A far-future expiry that is propagated just before each HPERSIST. Redis ignores HPERSIST for a
-   * field that has expired by its own clock, even from its master or its AOF. A Redis server that
-   * applies the command late would therefore lose the field. Setting a new expiry first prevents
-   * that, because Redis accepts one even for an expired field.
+   * A far-future expiry time. Each propagated HPERSIST is preceded by a command that sets this
+   * expiry on the same fields.
+   *
+   * <p>This protects a Redis server that applies HPERSIST late, from its master or its AOF. If the
+   * old expiry time has passed by then, Redis ignores HPERSIST and loses the field. Redis does
+   * accept a new expiry time for such a field, and HPERSIST then succeeds.
    */
   static final long BEFORE_PERSIST_MILLIS = LATEST_MILLIS;
 

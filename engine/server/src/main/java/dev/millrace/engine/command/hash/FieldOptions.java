@@ -32,7 +32,10 @@ final class FieldOptions {
   /** The field condition: {@code fnx}, {@code fxx} or empty. */
   String condition = "";
 
-  /** The expiry time in Unix milliseconds, or {@link #UNSAID} or {@link #WORD}. */
+  /**
+   * The expiry time in Unix milliseconds. It is {@link #UNSAID} if no expiry option was given, and
+   * {@link #WORD} for KEEPTTL or PERSIST.
+   */
   long expiry;
 
   /** Index of the first field. */
@@ -86,9 +89,11 @@ final class FieldOptions {
   }
 
   /**
-   * If the argument is an expiry option, returns the index of the last expiry option before FIELDS.
-   * A Valkey master applies only the last such option, but also propagates the earlier ones without
-   * validating them.
+   * Skips ahead to the last expiry option before FIELDS, and returns its index. Returns {@code at}
+   * if that argument is not an expiry option.
+   *
+   * <p>A Valkey master accepts several expiry options and applies only the last. It propagates all
+   * of them, although the earlier ones may be invalid.
    */
   private int lastExpiry(Call call, int at) {
     int last = at;

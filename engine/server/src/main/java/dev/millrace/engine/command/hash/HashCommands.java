@@ -74,8 +74,8 @@ public final class HashCommands implements CommandGroup {
   }
 
   /**
-   * Looks up the hash for writing, and deletes any expired fields named in arguments {@code [first,
-   * end)}.
+   * Looks up the hash for writing. Also checks the fields in the arguments {@code [first, end)},
+   * and deletes those that have expired.
    */
   static long findForWrite(Call call, HashType hashes, int first, int end, int step) {
     return withoutExpired(call, hashes, findForWrite(call), first, end, step);

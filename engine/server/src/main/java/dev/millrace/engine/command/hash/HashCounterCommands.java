@@ -101,8 +101,9 @@ final class HashCounterCommands implements CommandGroup {
     event.begin(call).add(call, 2).publish(call, "hincrby");
     call.reply().integer(after);
     if (expireAt >= 0) {
-      // Propagate the resulting value instead of HINCRBY. If Redis replayed HINCRBY after the field
-      // had expired, it would count from 0 and lose the expiry.
+      // The field has a TTL, so propagate the resulting value instead of HINCRBY. Redis might
+      // replay HINCRBY after the field has expired. It would then count from 0, and create a field
+      // without a TTL.
       propagateSet(call).argument(after);
       propagateExpiry(call, expireAt);
     }

@@ -36,8 +36,8 @@ final class NamedFields {
    * @throws CommandError with Redis's error for an invalid clause
    */
   static int first(Call call, int at, CommandError noCount) {
-    // From a master, accept any word in place of FIELDS. Valkey's HGETDEL and HPERSIST propagate
-    // that word without checking it.
+    // If the command comes from a master, accept any word in place of FIELDS. Valkey does not check
+    // that keyword in HGETDEL and HPERSIST, and propagates whatever the client sent.
     boolean anyWord = at == 2 && call.client().isMasterOrInternal();
     if (at >= call.argc() || !(anyWord || call.is(at, FIELDS))) {
       throw MISSING;

@@ -133,8 +133,8 @@ public final class HyperLogLogCommands implements CommandGroup {
       return;
     }
     HyperLogLogValue.require(entry);
-    // A replica does not cache the count, because a read must not make its dataset or replication
-    // stream diverge from the master's.
+    // PFCOUNT caches its result inside the value, which is a write. A replica skips this, because
+    // its dataset and replication stream must stay identical to the master's.
     boolean mayChange = call.keyspace().expiryMode() != ExpiryMode.HIDE;
     if (mayChange && Entry.encoding(entry) == Entry.EMBSTR) {
       entry = call.database().reserveString(entry, call.keyHash(1), 0);
@@ -176,7 +176,7 @@ public final class HyperLogLogCommands implements CommandGroup {
       value.makeDense();
     }
     if (value.isDense()) {
-      // Safe to overwrite: the union includes the destination.
+      // Overwriting loses nothing, because the destination's registers are part of the union.
       union.writeTo(value.address());
     } else {
       for (int i = union.nextRaised(0); i < HyperLogLog.REGISTERS; i = union.nextRaised(i + 1)) {

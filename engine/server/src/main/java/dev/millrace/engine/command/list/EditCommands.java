@@ -83,8 +83,8 @@ final class EditCommands implements CommandGroup {
       throw CommandError.NO_SUCH_KEY;
     }
     long given = call.longArgument(2);
-    // Truncate an index from a master to 32 bits. Redis 7.2 and later do so too, but propagate the
-    // original value.
+    // If the command comes from a master, truncate the index to 32 bits. Redis 7.2 and later apply
+    // LSET to the truncated index, but propagate the original one.
     boolean cut = call.client().isMasterOrInternal() && lists.length(entry) <= Integer.MAX_VALUE;
     long index = cut ? (int) given : given;
     if (lists.set(call.database(), entry, call.keyHash(1), index, call.address(3), call.length(3))

@@ -182,7 +182,8 @@ final class ReadCommands implements CommandGroup {
    */
   private long replyWithMatches(Call call, long entry, long rank, long count, long most) {
     boolean forward = rank > 0;
-    // Long.MIN_VALUE cannot be negated; Redis 7.0 treats it as -1.
+    // Math.abs() leaves Long.MIN_VALUE negative, so that rank acts like -1, as in Redis 7.0. For
+    // later versions, treat it as the largest possible rank.
     long wanted =
         rank == Long.MIN_VALUE && !call.repliesAsRedis70() ? Long.MAX_VALUE : Math.abs(rank);
     long index = forward ? 0 : lists.length(entry) - 1;

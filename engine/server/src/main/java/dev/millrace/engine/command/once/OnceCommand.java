@@ -128,8 +128,8 @@ public final class OnceCommand implements AutoCloseable {
 
   private List<KeyFinder.Key> keys(Request asked, int at) {
     Command nested = commandAt(asked, at + NESTED);
-    // NOSCRIPT commands are rejected anyway. Skipping them avoids recursing into a nested MILLRACE
-    // ONCE.
+    // Report no keys for a NOSCRIPT command, which MILLRACE ONCE rejects anyway. MILLRACE ONCE is
+    // itself NOSCRIPT, so this also prevents recursion if it wraps itself.
     return nested == null || nested.has(NOSCRIPT)
         ? List.of()
         : KeyFinder.find(nested, asked, at + NESTED);
@@ -163,7 +163,8 @@ public final class OnceCommand implements AutoCloseable {
           "ERR session expired; the outcome of its commands is no longer recorded");
     }
     Command command = requireSupported(call);
-    // Nested commands reuse the Call, so save its state. The client's request stays valid.
+    // The commands that runOnce() executes overwrite the shared Call, so save its state and restore
+    // it afterwards. They do not overwrite the client's Request.
     Request asked = call.request();
     Client client = call.client();
     serverMillis = call.serverMillis();
@@ -215,8 +216,8 @@ public final class OnceCommand implements AutoCloseable {
   }
 
   /**
-   * The key of the session's deduplication records. In a cluster it hashes to the slot of the
-   * command's keys.
+   * Returns the name of the key that stores the session's deduplication records. In a cluster, a
+   * hash tag puts that key in the same slot as the wrapped command's keys.
    */
   private String notes(Request asked, SessionId session) {
     if (!runner.get().isInCluster()) {

@@ -6,8 +6,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ID of a MILLRACE ONCE session. It embeds its creation time. A server that has no
- * deduplication records for the ID can then tell whether the session is new or expired.
+ * The ID of a MILLRACE ONCE session. The ID contains the session's creation time. A server may have
+ * no deduplication records for a session because it is new, or because it has expired. The creation
+ * time tells these cases apart.
  *
  * @param text the form that clients use
  * @param beganMillis the creation time

@@ -68,8 +68,8 @@ public final class Libraries implements AutoCloseable {
     LuaState fresh =
         engine.newState(this::look, () -> loading == null ? engine.killText() : LOAD_TIMEOUT);
     RedisModule redis = new RedisModule(environment, fresh, engine.calls());
-    // Always add Valkey's alias for the redis table. Libraries from a Valkey master must load
-    // whatever redis-version is set to.
+    // Valkey also exposes the Lua table "redis" as "server". Add that alias regardless of
+    // redis-version, because libraries from a Valkey master must always load.
     LuaModule running = redis.forFunctions().alsoNamed(RedisModule.VALKEY_NAME);
     Sandbox box = redis.sandbox(engine.random(), running);
     box.prepareNarrow(redis.forLoading(this::register).alsoNamed(RedisModule.VALKEY_NAME));
@@ -237,7 +237,7 @@ public final class Libraries implements AutoCloseable {
       for (byte[] source : sources) {
         String name = Shebang.ofLibrary(source).name();
         if (policy == Policy.APPEND && libraries.containsKey(name)) {
-          // Unlike FUNCTION LOAD's error, this one does not quote the name.
+          // FUNCTION RESTORE reports the library name without quotes, unlike FUNCTION LOAD.
           throw CommandError.ofData("ERR Library " + name + " already exists");
         }
         load(source, policy == Policy.REPLACE);

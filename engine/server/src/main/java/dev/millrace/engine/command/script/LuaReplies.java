@@ -250,7 +250,8 @@ final class LuaReplies {
    * Pops the top Lua value and writes it as a reply.
    *
    * @param protocol the version selected by {@code redis.setresp}
-   * @param runs counts any errors in the value that have not been counted yet
+   * @param runs updates the error statistics if the value contains errors that have not been
+   *     counted yet
    */
   static void write(long lua, ReplyWriter out, int protocol, ScriptRunner runs) {
     if (!LuaApi.checkStack(lua, SLOTS)) {

@@ -143,8 +143,8 @@ final class RedisModule {
       throw LuaError.table(
           "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
     }
-    // The AOF and the replication stream are the same bytes (law L1), so either flag, REPL_AOF or
-    // REPL_REPLICA, enables both.
+    // Unlike Redis, Millrace cannot write to only the AOF or only the replicas, because both get
+    // the same bytes (law L1). REPL_AOF and REPL_REPLICA therefore act like REPL_ALL.
     calls.propagates(flags != 0);
     return 0;
   }

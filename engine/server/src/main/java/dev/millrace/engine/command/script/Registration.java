@@ -62,7 +62,8 @@ record Registration(
     Set<ScriptFlag> flags = EnumSet.noneOf(ScriptFlag.class);
     int callback = 0;
     LuaApi.checkStack(lua, 16);
-    // Reserve stack index 2 for the callback, below the iteration key.
+    // Push two nils. The first reserves stack index 2 for the callback. The second is the initial
+    // key for lua_next.
     LuaApi.pushNil(lua);
     LuaApi.pushNil(lua);
     while (LuaApi.next(lua, 1)) {
