@@ -17,9 +17,10 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The index file stored next to each segment or base snapshot in a backup. Backups use indexes
- * instead of the AOF's metadata ledger. An index is append-only, so every prefix is valid and a
- * running backup can be copied. Each record has this layout:
+ * The index file stored next to each segment or base snapshot in a backup. It holds the metadata
+ * that a server keeps in its ledger. An index is append-only, so it stays valid if it is copied
+ * while the backup is still running. Each record has a type and four fields, a to d, whose meaning
+ * depends on the type:
  *
  * <pre>
  *   type (4)  a (8)  b (8)  c (8)  d (4)  CRC-32C of these 32 bytes (4)
@@ -29,9 +30,9 @@ import java.util.zip.CRC32C;
  *   3 checksum  a: from, b: to, d: CRC-32C
  * </pre>
  *
- * @param branch identifies the backup history that the file belongs to; newer histories have higher
- *     values
- * @param ownFrom the offset at which this history diverges from an earlier one
+ * @param branch the number of the branch that the file belongs to. A backup starts a new branch,
+ *     with a higher number, whenever the master's stream does not continue the previous branch
+ * @param ownFrom the offset at which this branch diverges from an earlier one
  * @param ids the replication IDs, keyed by the offset at which each took effect
  * @param validBytes the length of the index, excluding a torn last record
  */

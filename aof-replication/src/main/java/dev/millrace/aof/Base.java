@@ -24,8 +24,8 @@ final class Base extends CheckedFile {
       BaseInfo info, @Nullable Integer crc32c, @Nullable FileStamp stamp, long nowMillis) {
     Base base = new Base(info, crc32c);
     base.stamp(stamp);
-    // A base without a checksum stays unverified, so that its checksum is computed soon after
-    // loading.
+    // If the checksum is unknown, leave the base marked as unverified. The background scrubber then
+    // reads the file soon and computes the checksum.
     if (crc32c != null) {
       base.verified(nowMillis);
     }

@@ -91,11 +91,13 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * Whether AOF appends must pause to leave enough disk space for this base and its manifest entry.
-   * The base has priority, because a finished base allows all earlier segments to be deleted.
-   * Otherwise a full volume would stay full.
+   * Whether the journal must pause its AOF appends, because this base snapshot and its manifest
+   * entry need the remaining disk space. The snapshot has priority: once it is finished, all
+   * earlier segments can be deleted. If appends took the space instead, the snapshot would fail and
+   * the volume would stay full.
    *
-   * @param written the AOF's written offset; appends before the base's offset never pause
+   * @param written the AOF's written offset; the journal never pauses before it has reached the
+   *     snapshot's offset
    */
   boolean isShortOfRoom(long written) throws IOException {
     return !over && written >= offset && log.store().usableBytes() < missingBytes();
@@ -180,8 +182,9 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * The finished file's {@link FileStamp}, read before the rename makes the file visible to other
-   * programs.
+   * Returns the finished file's {@link FileStamp}. The stamp is taken while the file still has its
+   * temporary name, so that it predates any change that another program makes to the installed
+   * base.
    */
   @Nullable FileStamp stamp() {
     return stamp;

@@ -22,11 +22,12 @@ public final class BaseDrafts {
   }
 
   /**
-   * Starts writing a base snapshot at {@code offset}. A segment must start at that offset, at the
-   * latest when the journal handles the BASE_CUT event. Retention keeps the AOF from that offset
-   * until the draft is adopted or closed.
+   * Starts writing a base snapshot at {@code offset}. The AOF needs a segment that starts at the
+   * same offset. If there is none yet, the journal starts one when it handles the BASE_CUT event.
+   * Retention keeps the AOF from that offset on until the draft is adopted or closed.
    *
-   * @param expectedBytes the space that retention leaves free for the base on a nearly full volume
+   * @param expectedBytes the estimated size of the snapshot; on a nearly full volume, retention
+   *     leaves this much space free
    */
   public BaseDraft newBase(long offset, long expectedBytes) throws IOException {
     Pin pin = Check.present(log.pin(offset), "the log at its base");
@@ -34,8 +35,8 @@ public final class BaseDrafts {
   }
 
   /**
-   * Starts writing a snapshot of the local dataset, which will replace the AOF in {@link
-   * SegmentedLog#restart}.
+   * Starts writing a snapshot of this server's own dataset. {@link SegmentedLog#restart} later
+   * replaces the whole AOF with that snapshot.
    */
   public BaseDraft newRenewalBase(long offset, long expectedBytes) throws IOException {
     return withSpace(

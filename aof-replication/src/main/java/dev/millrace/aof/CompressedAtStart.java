@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Handles compressed segments at startup: keeps those before the base snapshot, decompresses those
  * needed to load the dataset, and deletes the rest.
  *
- * <p>A compressed file is accepted only if the ledger has its checksum (law L5). The file could
- * otherwise be from another replication history: releases without compression support leave these
- * files behind when they replace the AOF.
+ * <p>A compressed file may be left over from a different AOF. Older Millrace releases do not know
+ * compressed files, and so do not delete them when they replace the AOF. A file is therefore
+ * accepted only if the ledger has its checksum (law L5).
  *
  * <p>Owned by: the thread that starts the server.
  */

@@ -10,12 +10,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The trailer of a compressed segment: a {@link SeekTable} and a metadata frame. Immutable. The
- * metadata frame holds these big-endian CRC32C checksums:
+ * The trailer of a compressed segment: a {@link SeekTable} and a metadata frame. Immutable.
  *
- * <pre>
- *   of the plain segment, as in the ledger | of stored frame 0 | of stored frame 1 | …
- * </pre>
+ * <p>The metadata frame is a list of big-endian CRC32C checksums. The first covers the whole
+ * uncompressed segment, and is also in the ledger. It is followed by one checksum for each
+ * compressed frame, in frame order.
  */
 final class CompressedIndex {
   private final SeekTable table;

@@ -17,8 +17,8 @@ import java.util.function.LongPredicate;
 import java.util.zip.CRC32C;
 
 /**
- * Replaces one uncompressed (plain) segment with a compressed one. The steps, and what a crash
- * leaves:
+ * Replaces one uncompressed (plain) segment with a compressed one. The table lists the steps, and
+ * what remains on disk after a crash at each step:
  *
  * <pre>
  * 1. write a temporary file, fsync it        crash: a leftover temporary file, removed at start
@@ -29,8 +29,8 @@ import java.util.zip.CRC32C;
  * 5. delete the plain file                   crash: both files, or the compressed one
  * </pre>
  *
- * <p>Retention, a rollback or a full sync never waits for a conversion, but cancels it. Files are
- * created, renamed and deleted only under the AOF's lock.
+ * <p>Retention, rollbacks and full syncs do not wait for a running compression. They cancel it
+ * instead. Files are created, renamed and deleted only under the AOF's lock.
  *
  * <p>Owned by: the thread that compresses.
  */
@@ -65,8 +65,9 @@ final class Conversion {
 
   /** Compresses the segment if that saves enough space. Returns false if the work was cancelled. */
   boolean run() throws IOException {
-    // Keep the file open until the end. Freeing a deleted file's disk blocks is slow, and then
-    // happens on close, outside the AOF's lock.
+    // Keep the uncompressed file open while install() deletes it under the AOF's lock. The kernel
+    // frees a deleted file's disk blocks only on the last close, so that slow work happens after
+    // the lock is released.
     try (SegmentFile plain = segment.open(store)) {
       if (isWorthIt(sample(plain)) && compress(plain)) {
         install();

@@ -146,9 +146,10 @@ public final class FileChecks {
   }
 
   /**
-   * Checks the base and segments that a restart needs. A file with an unchanged {@link FileStamp}
-   * is normally not read. Recent unverified segments are read anyway, because a stamp does not
-   * reveal changes made while the segment was open.
+   * Checks the base and segments that a restart needs. A file is normally read only if its {@link
+   * FileStamp} has changed. But a stamp cannot show whether another program changed a segment while
+   * the server was still appending to it. Recent segments are therefore also read if they have
+   * never been verified.
    */
   public void checkSegmentsForRestart() throws IOException {
     checkStampsForRestart();
@@ -186,7 +187,8 @@ public final class FileChecks {
     if (file.isBad()) {
       return;
     }
-    // Read the offset first: the open segment may grow or be sealed concurrently.
+    // Read the written offset before the file's state. The journal may extend or seal the open
+    // segment meanwhile, and a newer offset could make the file look too short.
     long written = log.writtenOffset();
     CheckedFile.Content content = file.content();
     long bytes =
@@ -270,8 +272,8 @@ public final class FileChecks {
   }
 
   /**
-   * Records the computed checksum of a file whose stored checksum was lost. A segment must first
-   * prove to consist of complete commands. Returns the problem found, or null.
+   * Accepts a newly computed checksum for a file whose recorded checksum was lost. For a segment,
+   * first checks that the file consists of complete commands. Returns the problem found, or null.
    */
   private @Nullable String learnChecksum(CheckedFile file, long bytes, int crc32c)
       throws IOException {
@@ -326,8 +328,9 @@ public final class FileChecks {
   }
 
   /**
-   * Recreates an empty open segment whose file is missing. No data was lost, and repairing the AOF
-   * with a new base would not recreate this file.
+   * Recreates the open segment's file if it was deleted while still empty, in which case no data
+   * was lost. The usual repair for a missing file is a new base snapshot, but that would not bring
+   * this file back.
    */
   private void recreate(Segment empty) throws IOException {
     log.whileUnchanged(() -> {

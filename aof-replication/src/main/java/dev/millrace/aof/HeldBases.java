@@ -79,8 +79,9 @@ final class HeldBases {
     long offset = draft.offset();
     BaseName name = new BaseName(offset);
     if (bases.stream().anyMatch(b -> b.offset() == offset)) {
-      // The new base overwrites an old one at the same offset, so first invalidate the old file's
-      // length in the ledger.
+      // The new base will overwrite the file of an old base at the same offset. Retire the old base
+      // in the ledger first. Otherwise, after a crash, recovery would check the new file against
+      // the old file's length.
       ledger.append(new LedgerRecord.BaseRetired(offset, clockMillis.getAsLong()));
       ledger.sync();
     }
@@ -129,8 +130,8 @@ final class HeldBases {
 
   /**
    * Returns the offsets of the bases to keep: the newest {@code count}, plus a few that replicas
-   * have reserved for a full sync. Older reserved bases take priority, so that a new transfer never
-   * evicts the base of an earlier transfer.
+   * have reserved for a full sync. If too many are reserved, the oldest of them are kept. A new
+   * full sync thus never takes away the base that an earlier one is still sending.
    */
   static List<Long> kept(List<Long> newestFirst, int count, Set<Long> claimed) {
     return Stream.concat(
@@ -169,8 +170,9 @@ final class HeldBases {
   }
 
   /**
-   * Deletes the bases of an in-memory AOF that are older than every open pin. No replica needs
-   * those bases, because a replica pins a base's offset before the base is written.
+   * Deletes the bases of an in-memory AOF that lie before the lowest pinned offset. No replica
+   * needs those bases: a full sync pins its offset even before the base is written, so a needed
+   * base is always pinned.
    */
   void forgetBefore(long pinnedOffset) throws IOException {
     for (BaseInfo base : bases) {

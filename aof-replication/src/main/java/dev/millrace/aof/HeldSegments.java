@@ -22,12 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The segments of an open AOF, oldest first, and each {@link Pin} that protects them from deletion
- * (law L3).
+ * Tracks the segments of an open AOF, oldest first, and the {@link Pin}s that protect segments from
+ * deletion (law L3).
  *
- * <p>Pinning is lock-free. {@link #retire} raises {@code firstHeld} and then checks the pins;
- * {@link #pin} adds its pin and then checks {@code firstHeld}. At least one side sees the other, so
- * no pin is granted on a segment that is being deleted.
+ * <p>Pinning is lock-free. It relies on {@code firstHeld}, the lowest offset that may still be
+ * pinned. {@link #retire} raises that offset and then checks the pins, while {@link #pin} adds its
+ * pin and then checks the offset. In a race, at least one thread sees the other's write, so no pin
+ * is granted on a segment that is being deleted.
  *
  * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #replace}, {@link #holdAll},
  * {@link #exchange} and {@link #retire}. The other methods are thread-safe and never block.
@@ -45,7 +46,8 @@ final class HeldSegments {
   private volatile Segment[] segments;
   private volatile long followedFrom = Long.MAX_VALUE;
   private volatile List<Claim> claims = List.of();
-  // firstHeld is updated before a segment is deleted, roomBytes afterwards.
+  // firstHeld is the lowest offset that may still be pinned. Retention raises it before deleting a
+  // segment, and updates roomBytes after the deletion.
   private volatile long firstHeld;
   private volatile long roomBytes = Long.MAX_VALUE;
   private volatile RetentionLimit lastLimit = RetentionLimit.SIZE;
@@ -129,8 +131,8 @@ final class HeldSegments {
   }
 
   /**
-   * Returns how close retention is to deleting the position that a replica's {@link Claim}
-   * protects.
+   * Returns how much more can be written before retention deletes data that a replica still needs.
+   * The {@link Claim} gives the replica's offset.
    */
   @Nullable Headroom headroom(Claim claim, long end, LogOptions options) {
     if (store.isInMemory()) {

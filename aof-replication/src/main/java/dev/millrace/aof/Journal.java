@@ -15,21 +15,23 @@ import java.util.function.LongSupplier;
 
 /**
  * Writes the replication stream from the backlog to the AOF segments, and schedules fsyncs. A
- * second thread ({@link BackgroundSync}) fsyncs and seals segments and updates the ledger and
- * manifest, so a slow fsync delays only the durable offset. With {@code appendfsync always} the
- * journal thread does that work itself.
+ * second thread ({@link BackgroundSync}) fsyncs and seals the segments. It also updates the ledger
+ * and the manifest. A slow fsync therefore delays the durable offset, but not the next write. With
+ * {@code appendfsync always} the journal thread does that work itself.
  *
- * <p>Handles these kinds of {@link StreamEvent}. ROLL and BASE_CUT start a segment at the offset.
- * REPLICATION_ID carries a {@link ReplicationHistory}. SYNC_REQUEST carries a {@link
- * DurableListener}, which is called once. CONFIGURE carries {@link LogOptions}. CONTROL carries a
- * {@link ResyncDecision} or {@link ResyncEnd} to record in the ledger. STOP carries the journal to
- * stop, because a new journal may receive an event meant for its failed predecessor. Other payload
- * types are ignored.
+ * <p>The journal reacts to each {@link StreamEvent} as follows. ROLL and BASE_CUT start a segment
+ * at the offset. REPLICATION_ID records a new {@link ReplicationHistory}. SYNC_REQUEST fsyncs and
+ * then calls a {@link DurableListener} once. CONFIGURE applies new {@link LogOptions}. CONTROL
+ * records a {@link ResyncDecision} or {@link ResyncEnd} in the ledger. Other payload types are
+ * ignored.
+ *
+ * <p>STOP takes effect only if its payload is this journal. After a journal has failed, its
+ * replacement may receive a STOP that was meant for the failed one.
  *
  * <p>A {@link Hold} keeps unwritten bytes in the backlog (law L3). If the journal stalls, the
- * executor pauses writing clients. The journal stalls only while the disk is full, a base snapshot
- * needs the remaining space, a new replication ID is being fsynced (law L5), or the second thread
- * is too far behind (law L7).
+ * executor pauses the clients that write. The journal stalls in only four cases: the disk is full,
+ * a base snapshot needs the remaining space, a new replication ID is being fsynced (law L5), or the
+ * second thread is too far behind (law L7).
  *
  * <p>Owned by: journal thread, except for {@link #state} and {@link #giveUp}.
  */
@@ -211,8 +213,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   }
 
   /**
-   * Fails the journal without further writes if the ring shuts down before a STOP event, as in a
-   * crash test.
+   * Called when the stream ring shuts down. Normally a STOP event has already stopped the journal.
+   * If not, as in a crash test, the journal fails and writes nothing more.
    */
   @Override
   public void onShutdown() {
@@ -239,8 +241,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   private void awaitBaseShortOfRoom() throws IOException {
     BaseDraft base = log.drafts().last();
     while (base != null && !health.isGivenUp() && base.isShortOfRoom(writer.written())) {
-      // Throw if the sync thread has failed. The base could then never finish, because it waits for
-      // that thread to update the manifest.
+      // Stop waiting and throw if the sync thread has failed. The snapshot cannot finish until that
+      // thread updates the manifest, so this loop would never end.
       background.requireSound();
       log.retire();
       log.environment().parkNanos(BASE_RETRY_NANOS);
@@ -319,8 +321,8 @@ public final class Journal implements EventHandler<StreamEvent> {
     if (due && fsyncRequestedUpTo < writer.written()) {
       requestFsync();
     }
-    // Queue the checkpoint together with the fsync request, so that the checkpoint can record the
-    // bytes as durable.
+    // Queue the checkpoint before startRequests(), so that one sync cycle handles both the fsync
+    // above and the checkpoint. The checkpoint can then record its bytes as already durable.
     if (writer.bytesSinceCheckpoint() >= LogWriter.CHECKPOINT_BYTES
         || (now - lastCheckpointNanos >= SECOND_NANOS && writer.bytesSinceCheckpoint() > 0)) {
       writer.checkpoint(selectedDb);
@@ -353,8 +355,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   private void startRequests() throws IOException {
     if (hasRequests) {
       hasRequests = false;
-      // With appendfsync always, replies wait for the fsync, so a thread hand-off only adds
-      // latency.
+      // With appendfsync always, fsync on this thread: replies wait for the fsync, so handing it to
+      // the sync thread would only add latency. Do the same if the sync thread is too far behind.
       if (log.options().fsync() == FsyncPolicy.ALWAYS
           || syncer.endedSegments() > UNSYNCED_SEGMENTS_MAX
           || syncer.waitingRequests() > WAITING_REQUESTS_MAX) {
@@ -368,7 +370,7 @@ public final class Journal implements EventHandler<StreamEvent> {
 
   private void fail(String why) {
     if (!health.isOver()) {
-      // The sync thread may be waiting for disk space.
+      // Abort any wait for disk space first, because release() waits for the sync thread.
       health.giveUp();
       release(JournalState.FAILED, why);
     }

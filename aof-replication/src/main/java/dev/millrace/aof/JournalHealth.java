@@ -18,8 +18,9 @@ final class JournalHealth {
   private static final long FULL_RETRY_NANOS = 100_000_000L;
 
   /**
-   * Retries before a full disk is reported, once retention has deleted a file. The space is freed
-   * only when the file's last reader closes it.
+   * How many retries to allow after retention has deleted a file, before reporting the disk as
+   * full. The space may take a moment to appear, because it is freed only when the file's last
+   * reader closes it.
    */
   private static final int RETRIES_AFTER_DELETION = 5;
 
@@ -83,7 +84,8 @@ final class JournalHealth {
         if (givenUp) {
           throw e;
         }
-        // Retention may delete more now, because free space or the settings may have changed.
+        // Try to free space by running retention. It may delete more than last time, because the
+        // free space or the settings may have changed.
         quietRetries = log.retire() ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
         if (!waiting && quietRetries == 0) {
           waiting = true;

@@ -54,8 +54,9 @@ public final class LogCut implements AutoCloseable {
   }
 
   private void prepare(long start) throws IOException {
-    // Decompress everything after the newest surviving base. Each of those segments will be listed
-    // in the manifest or renamed to a file of discarded writes.
+    // Find the newest base that survives the rollback, and decompress all segments after it. The
+    // rollback needs them uncompressed: it lists the surviving ones in the manifest, and saves the
+    // discarded ones as cut-*.aof files.
     long base =
         log.bases().stream()
             .mapToLong(BaseInfo::offset)
@@ -106,7 +107,8 @@ public final class LogCut implements AutoCloseable {
       throw new IOException(segment + " has grown since its end was copied");
     }
     if (isWholeSegment()) {
-      // Fsync the segment before it is renamed to a file of discarded writes.
+      // The whole segment is discarded, so it is saved by renaming instead of copying. Fsync it
+      // first.
       store.sync(segment.fileName());
     }
     store.rename(isWholeSegment() ? segment.fileName() : TEMPORARY, step.fileName());

@@ -324,8 +324,8 @@ public final class LogInspector {
   public List<Finding> missingFiles() throws IOException {
     List<Finding> findings = new ArrayList<>();
     verifyManifest(LogFiles.list(store), findings);
-    // Check again: a running server may have added a file to the manifest after we listed the
-    // directory.
+    // Confirm that each file is still missing. A running server may have created the file, and
+    // added it to the manifest, after we listed the directory.
     return findings.stream()
         .filter(f -> f.offset() >= 0 && !Files.exists(store.directory().resolve(f.file())))
         .toList();

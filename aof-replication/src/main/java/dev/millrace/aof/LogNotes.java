@@ -11,8 +11,10 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Gives access to the resync records and write times in the {@link Ledger}, for operators and
- * delayed replicas. Owned by: no thread; does I/O, so the executor must not call it while serving
+ * Gives access to two kinds of information in the {@link Ledger}: past resyncs, and the times at
+ * which offsets were written. Operators and delayed replicas use this information.
+ *
+ * <p>Owned by: no thread. The methods do I/O, so the executor must not call them while serving
  * clients.
  */
 public final class LogNotes {
@@ -27,7 +29,8 @@ public final class LogNotes {
   }
 
   /**
-   * Records a resync decision. The executor does not call this, but sends decisions to the journal.
+   * Records a resync decision in the ledger. Not for the executor, which sends its decisions to the
+   * journal thread to be recorded.
    */
   public void record(ResyncDecision decision) {
     ledger.append(new LedgerRecord.Resync(clockMillis.getAsLong(), decision));
@@ -49,15 +52,15 @@ public final class LogNotes {
   }
 
   /**
-   * Returns the times at which stream offsets were written, sorted by offset. Covers only data
-   * written before the AOF was opened; higher offsets were written after the last entry's time.
-   * Waits until the ledger is open.
+   * Returns the times at which stream offsets were written, sorted by offset. The list covers only
+   * the data that existed when the AOF was opened. Any offset beyond the last entry was written
+   * later than that entry. Waits until the ledger is open.
    *
    * @throws IOException if the ledger cannot be read
    */
   public List<OffsetTime> times() throws IOException {
-    // Skip offsets that recovery has truncated, because the records were read before that
-    // truncation.
+    // The ledger was read before recovery truncated any torn tail, so it may mention offsets that
+    // no longer exist. Skip those.
     return OffsetTime.of(ledger.records()).stream()
         .filter(time -> time.offset() <= openedAtOffset)
         .toList();

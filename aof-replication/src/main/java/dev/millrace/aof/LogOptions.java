@@ -3,15 +3,15 @@ package dev.millrace.aof;
 import dev.millrace.backlog.Environment;
 
 /**
- * AOF settings.
+ * AOF settings. The two retention limits apply only to segments that a restart does not need.
  *
  * @param name Redis's {@code appendfilename}; the manifest is {@code <name>.manifest}
  * @param segmentBytes size at which the executor should roll to a new segment
- * @param retentionBytes segments not needed for recovery are deleted, oldest first, while the AOF
- *     exceeds this size; 0 keeps none, {@link Long#MAX_VALUE} means unlimited, {@link
- *     #AUTO_RETENTION} scales with the base size
- * @param retentionMillis such segments are also deleted this long after they were sealed; {@link
- *     Long#MAX_VALUE} means unlimited
+ * @param retentionBytes the AOF size above which the oldest segments are deleted. 0 keeps only what
+ *     a restart needs, {@link Long#MAX_VALUE} means unlimited, and {@link #AUTO_RETENTION} derives
+ *     the limit from the size of the base snapshot
+ * @param retentionMillis how long a segment is kept after it was sealed; {@link Long#MAX_VALUE}
+ *     means unlimited
  * @param fsync the fsync policy
  * @param basesKept number of bases retained, including the newest; at least 1
  * @param environment the clocks and threads of the AOF

@@ -88,7 +88,8 @@ final class LogRecovery {
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
       log.baseClaims().restore();
       log.checks().readDoubts();
-      // It is not yet known which segments replicas need, so delete only if disk space is low.
+      // We do not know yet which segments the replicas need. Claim all of them for this retention
+      // run, so that it deletes segments only if disk space is low.
       log.claim(List.of(Claim.connectedAt(0)));
       log.retire();
       log.claim(List.of());
@@ -136,7 +137,7 @@ final class LogRecovery {
   }
 
   private boolean finishChange() throws IOException {
-    // Sorting puts restart-* before rollback-*: replacing the AOF supersedes a rollback.
+    // A pending AOF replacement (restart-*) supersedes a rollback (rollback-*), and sorts first.
     for (String name : store.list().stream().sorted().toList()) {
       LogStart.Replacement replacement = LogStart.Replacement.parse(name);
       if (replacement != null) {
@@ -244,8 +245,9 @@ final class LogRecovery {
   }
 
   /**
-   * Starts a new replication ID at the last clean shutdown if data follows that point, because the
-   * ledger has lost the data's ID (law L5). Must run before a new ledger record hides the shutdown.
+   * Gives a new replication ID to any data after the last recorded clean shutdown. The ledger has
+   * lost the ID under which that data was written (law L5). Call this before appending other ledger
+   * records, which could supersede the shutdown record.
    */
   private void forkAtCleanStop(long end) {
     ReplicationHistory known = state.history();
@@ -259,7 +261,10 @@ final class LogRecovery {
     }
   }
 
-  /** Marks possibly corrupt commands. Must run before a new checksum makes the tail look valid. */
+  /**
+   * Records the commands that a power cut may have corrupted. Call this before computing a new
+   * checksum for the tail, because that checksum would make those commands look verified.
+   */
   private void markDoubts(ProvisionalSegments provisional, List<SegmentCheck> checks, long end)
       throws IOException {
     Doubts.forgetFrom(store, end);
@@ -278,8 +283,8 @@ final class LogRecovery {
   }
 
   /**
-   * Deletes the {@link ProvisionalSegments} that follow a torn segment. Deleting newest first
-   * ensures that the next recovery finds the remaining ones after a crash.
+   * Deletes the {@link ProvisionalSegments} that follow a torn segment. The newest is deleted
+   * first, so that the next recovery still finds the rest if this one crashes midway.
    */
   private LogFiles withoutTornSuccessors(LogFiles files, @Nullable Manifest listed)
       throws IOException {
@@ -377,9 +382,9 @@ final class LogRecovery {
    * 2. truncate the file, fsync          crash: nothing is left to truncate
    * </pre>
    *
-   * The ledger record invalidates the checkpoints past the new end. Those would make new data look
-   * corrupt, so the record is written first, and even if the power cut has already removed the
-   * bytes.
+   * The ledger may have checkpoints past the new end, whose checksums would make new data look
+   * corrupt. Step 1 invalidates those checkpoints. It therefore comes first, and is needed even if
+   * the power cut has left no bytes to truncate.
    */
   private void cut(SegmentCheck last, long end) throws IOException {
     cutBytes = last.fileEnd() - end;
@@ -411,7 +416,7 @@ final class LogRecovery {
     List<Segment> segments = new ArrayList<>();
     compressed.removeBefore(chain.start());
     for (SegmentName name : files.segments()) {
-      // Delete segments before a gap now, because retention would never delete them.
+      // A gap separates such a segment from the AOF. Delete it now, because retention never will.
       if (name.startOffset() < chain.start() && store.exists(name.fileName())) {
         store.delete(name.fileName());
         report.add("removed " + name + ", which is not contiguous with the AOF");
@@ -423,7 +428,7 @@ final class LogRecovery {
     List<SegmentName> unsealed = ProvisionalSegments.of(files, listed).unsealed();
     long durable = state.durable();
     for (SegmentCheck check : checks.subList(0, checks.size() - 1)) {
-      // Without a manifest, it is unknown which segments were already fsynced.
+      // Fsync each segment that may not be durable. Without a manifest, that can be any of them.
       if ((listed == null || unsealed.contains(check.name())) && check.fileEnd() > durable) {
         late.add(() -> check.forceAnew(durable, check.fileEnd()));
       }
@@ -460,7 +465,8 @@ final class LogRecovery {
       late.add(() -> manifest.write(store, options.name()));
     }
     if (!late.isFinished()) {
-      // Recovered data counts as durable from now on, so fsync it. Fsync needs no free space.
+      // A full disk has deferred the steps above, but the recovered data counts as durable from now
+      // on. So at least fsync it, which needs no free space.
       for (SegmentCheck check : checks) {
         check.forceIfPossible();
       }
@@ -508,11 +514,11 @@ final class LogRecovery {
     if (seal != null && seal.end() == end) {
       segment.seal(end, seal.crc32c(), seal.millis());
     } else {
-      // The segment's sealing time is unknown, so use the current time. At worst, the segment is
-      // retained longer.
+      // The ledger does not say when the segment was sealed, so use the current time. At worst,
+      // retention keeps the segment longer than configured.
       segment.seal(end, knownCrc, now);
       if (knownCrc != null) {
-        // Queue the ledger record behind any pending fsync of the segment.
+        // A Sealed record says that the segment is durable, so it must follow any deferred fsync.
         late.add(
             () -> ledger.append(new LedgerRecord.Sealed(name.startOffset(), end, now, knownCrc)));
       }
@@ -561,17 +567,17 @@ final class LogRecovery {
       ledger.append(new LedgerRecord.Started(end, now));
       return before;
     }
-    // Switch to a new replication ID (law L5). This server may have lost bytes that replicas
-    // already have, or a copy of this AOF may be in use elsewhere. Replicas at or before the
-    // recovered offset can still do a partial resync.
+    // Switch to a new replication ID (law L5), because other bytes may follow this offset under the
+    // old ID: replicas may have writes that this server lost, or another server may run on a copy
+    // of this AOF. Replicas at or before this offset can still do a partial resync.
     ReplicationId id = ReplicationId.random(random);
 
-    // Forget earlier replication IDs if the AOF is empty, because an unrelated RDB file may still
-    // be imported.
+    // If the AOF is empty, forget its earlier replication IDs. Startup may still import an RDB
+    // file, and those IDs would not describe the imported data.
     boolean isEmpty = lacksBase && end == 0;
     ReplicationHistory forked =
         before == null || isEmpty ? ReplicationHistory.startingWith(id) : before.fork(id, end);
-    // Append the new ID first, so that a crash cannot leave a Started record without the ID.
+    // Record the new ID before the startup, or a crash in between would leave the old ID in force.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));
     if (!clean) {

@@ -44,11 +44,12 @@ final class LogRollback {
   private LogRollback() {}
 
   /**
-   * A rollback in progress, encoded in a file name.
+   * Describes a rollback in progress. The fields are encoded in the name of the rollback-* file, so
+   * that recovery can finish the rollback after a crash.
    *
-   * @param fork the new end of the AOF and its replication ID
-   * @param to end offset of the bytes in the file
-   * @param former the replication ID at the old end of the stream
+   * @param fork the new end of the AOF, and the replication ID at that offset
+   * @param to the end offset of the discarded bytes that the file holds
+   * @param former the replication ID of the last writes before the rollback
    */
   record Step(ForkPoint fork, long to, ReplicationId former) {
     String fileName() {
@@ -152,7 +153,8 @@ final class LogRollback {
   private static void shorten(SegmentStore store, SegmentName segment, long end)
       throws IOException {
     try (SegmentFile file = store.open(segment.fileName())) {
-      // The file already ends before the new end if compressed segments follow it.
+      // This is the last uncompressed segment that is kept. If compressed segments follow it, it
+      // already ends before the AOF's new end and keeps its size.
       file.truncate(Math.min(file.size(), end - segment.startOffset()));
       file.sync();
     }

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates a new AOF or replaces an existing one.
  *
- * <p>A replacement, as in a replica's full sync, is crash-safe and leaves either the old or the new
- * AOF:
+ * <p>A replica replaces its AOF in a full sync, for example. A crash during these steps leaves
+ * either the old or the new AOF:
  *
  * <pre>
  * 1. fsync the received dataset             crash: a temporary file, removed at startup
@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  *    fsync the directory
  * </pre>
  *
- * <p>From step 3 until step 7 the manifest deliberately lists a missing file, so stock Redis
- * refuses to start. Without a manifest, Redis would start with an empty dataset.
+ * <p>From step 3 until step 7, the manifest lists a file that does not exist. This is deliberate:
+ * stock Redis refuses to start on such a directory. If the manifest were deleted instead, Redis
+ * would start with an empty dataset.
  */
 final class LogStart {
   private static final String RESTART_PREFIX = "restart-";
@@ -83,7 +84,8 @@ final class LogStart {
     }
     if (!store.exists(LogFiles.REPLICAS_ONLY)) {
       store.create(LogFiles.REPLICAS_ONLY).close();
-      // Make the marker durable first, so that a restart never loads these files.
+      // Make the replicas-only marker file durable before creating a segment. The marker tells a
+      // restart not to load this AOF.
       store.syncDirectory();
     }
     deleteAll(store, options.name());
@@ -179,8 +181,8 @@ final class LogStart {
   }
 
   /**
-   * Cancels earlier rollbacks and AOF replacements that an I/O error interrupted. Recovery would
-   * otherwise resume them.
+   * Cancels any earlier rollback or AOF replacement that was left unfinished by an I/O error.
+   * Otherwise the next startup would find its rollback-* or restart-* file and resume it.
    */
   private static void endEarlierChanges(SegmentStore store, Replacement replacement)
       throws IOException {

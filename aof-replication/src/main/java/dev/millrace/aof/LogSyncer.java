@@ -81,8 +81,9 @@ final class LogSyncer {
   // Remaining steps of the current cycle, resumed after a disk-full error.
   private final ArrayDeque<DiskStep> steps = new ArrayDeque<>();
 
-  // Set after a failed fsync. The kernel may have dropped the dirty pages, so a retry could succeed
-  // without writing them.
+  // True after a failed fsync, in which case the bytes are rewritten before the next fsync. The
+  // kernel may have dropped the dirty pages, so a plain retry could report success without writing
+  // them.
   private boolean doubtful;
 
   private volatile DurableListener listener = offset -> {};
@@ -150,7 +151,7 @@ final class LogSyncer {
     requests.notes.add(durable -> new LedgerRecord.StoppedCleanly(durable, log.nowMillis()));
   }
 
-  /** How many segments have ended and are not durable yet. */
+  /** Returns the number of finished segments that are still waiting to be made durable. */
   synchronized int endedSegments() {
     return unclosed.size() - 1;
   }
@@ -190,7 +191,8 @@ final class LogSyncer {
       long endOfSegment = ended.segment().end(end);
       steps.add(() -> fsync(ended, endOfSegment));
       if (ended.equals(cycle.ended.getFirst())) {
-        // The first finished segment is already in the manifest, so it is durable once fsynced.
+        // Advance the durable offset right after this fsync, because the manifest already lists the
+        // first finished segment. Later segments must wait for the manifest update.
         steps.add(() -> publish(endOfSegment));
       }
     }
@@ -236,7 +238,8 @@ final class LogSyncer {
    */
   private void rewrite(Segment segment) throws IOException {
     long from = Math.max(segment.start(), log.durableOffset());
-    // A write that overlapped the failed fsync may have been lost too.
+    // Rewrite everything written so far. The journal kept appending during the failed fsync, and
+    // those bytes may have been lost too.
     long to = segment.end(writtenAtRest.getAsLong());
     try (BacklogReader reader = original.openReader(from);
         SegmentFile file = log.store().open(segment.name().fileName())) {

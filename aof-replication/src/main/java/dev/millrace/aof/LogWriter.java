@@ -85,8 +85,8 @@ public final class LogWriter {
   }
 
   /**
-   * Whether the stream has gained data that stock Redis would misread since the last {@link
-   * #raiseBarrier}.
+   * Whether {@link #raiseBarrier} must run again, because another segment has been flagged as one
+   * that stock Redis would apply to the wrong database.
    */
   boolean isMisreadNew() {
     return barrierMisread != log.stockBarrier().misread();
@@ -104,8 +104,9 @@ public final class LogWriter {
 
   /** Writes all remaining bytes. They then survive a process crash and are visible to readers. */
   synchronized void write(ByteBuffer bytes) throws IOException {
-    // Switch to the recreated segment file. If that file was deleted too, keep the old handle; the
-    // AOF is repaired later.
+    // Another program may have deleted the empty segment file, which FileChecks then recreated. Our
+    // handle still points to the deleted file, so open the new one. If that file is gone too, keep
+    // the old handle; the AOF is repaired later.
     if (written == open.start() && open.isRecreated() && store.exists(open.fileName())) {
       file = store.open(open.fileName());
       syncer.reopened(new LogSyncer.OpenFile(open, file));
@@ -144,8 +145,8 @@ public final class LogWriter {
   }
 
   /**
-   * Seals the open segment and immediately continues in a new one. The new segment is provisional
-   * until the {@link LogSyncer} has fsynced the old segment and updated the manifest.
+   * Seals the open segment and continues in a new one, without waiting for an fsync. The {@link
+   * LogSyncer} later fsyncs the old segment, and only then adds the new one to the manifest.
    */
   void roll(int selectedDb) throws IOException {
     if (open.start() == written) {

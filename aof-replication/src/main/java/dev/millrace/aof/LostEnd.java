@@ -14,9 +14,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trailing segments that the volume lost although they were fsynced. They are either listed in the
- * manifest but missing, or empty and preceded by a truncated segment. Gaps in the middle of the AOF
- * do not count.
+ * The segments at the end of the AOF that the disk has lost although they were fsynced. A segment
+ * counts as lost in two cases: the manifest lists it but its file is missing, or its file is empty
+ * and the segment before it is truncated. This record does not cover gaps in the middle of the AOF.
  *
  * @param missing the listed but missing segments, sorted by offset
  * @param empty the empty segments that follow lost data, sorted by offset
@@ -76,7 +76,10 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
     return listed.withSegments(kept);
   }
 
-  /** Returns the length without trailing zeros, which count as never written. */
+  /**
+   * Returns the content's length without trailing zeros. Such zeros are treated as bytes that never
+   * reached the disk.
+   */
   static long bytesThere(MemorySegment content) {
     long end = content.byteSize();
     while (end > 0 && content.get(ValueLayout.JAVA_BYTE, end - 1) == 0) {

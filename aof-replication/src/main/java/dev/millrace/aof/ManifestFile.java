@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Holds the current manifest of an open AOF. All manifest updates go through this class.
+ * Holds the current manifest of an open AOF. All manifest updates go through this class. The file
+ * is updated first, then the in-memory copy.
  *
- * <p>The file is updated first, then the in-memory copy. Any pending {@link LateSteps} run before
- * an update, because one of them could otherwise overwrite the update with an older manifest.
+ * <p>On a full disk, startup may have deferred writing its own manifest ({@link LateSteps}).
+ * Deferred steps run before any update, so that they cannot later overwrite it with that older
+ * manifest.
  *
  * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #isListed} is thread-safe.
  */
@@ -64,9 +66,11 @@ final class ManifestFile {
   }
 
   /**
-   * Creates or replaces the manifest, listing this base and the segments from the base's offset on.
-   * On failure the base file is deleted, with two exceptions: the old manifest lists the file, or
-   * the new manifest is in place and only its fsync failed.
+   * Creates or replaces the manifest, so that it lists this base and the segments after it.
+   *
+   * <p>If that fails, the base file is deleted unless a manifest refers to it. The old manifest may
+   * list a base of the same name, or the new manifest may already be in place because only the
+   * final fsync failed.
    */
   void setBase(BaseName base, Segment[] segments) throws IOException {
     Manifest with = LogFiles.manifestOf(manifest, base, segments);
@@ -79,8 +83,8 @@ final class ManifestFile {
       throw e;
     }
     if (!listed) {
-      // If this deletion fails, the AOF still counts as having no base, so the server writes
-      // another base.
+      // A restart can now load this AOF, so delete the replicas-only marker file. If that throws,
+      // the AOF still counts as having no base, and the server writes another one.
       store.delete(LogFiles.REPLICAS_ONLY);
       listed = true;
     }

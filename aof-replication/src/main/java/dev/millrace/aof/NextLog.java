@@ -5,6 +5,10 @@ import java.io.IOException;
 /** Creates the AOF that replaces the current one. */
 @FunctionalInterface
 interface NextLog {
-  /** Builds the new AOF from the old segments, which are no longer in use. */
+  /**
+   * Creates the new AOF.
+   *
+   * @param before the segments of the old AOF, which no reader or writer uses any more
+   */
   RecoveredLog of(Segment[] before) throws IOException;
 }

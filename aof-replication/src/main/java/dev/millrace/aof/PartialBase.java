@@ -25,14 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A partially received base snapshot from a master, kept in a file so that the transfer can resume
- * after a disconnect. The file name holds the base's identity and the file length is the resume
- * position, so there is no metadata file to get out of sync. The name has the prefix of temporary
- * files, so that earlier releases delete the file.
+ * A partially received base snapshot from a master. It is kept in a file, so that the transfer can
+ * resume after a disconnect.
  *
- * <p>The file is fsynced at fixed positions, before anything is written beyond them. A restart
- * truncates the file to the last such position, because a power cut may have left holes in the
- * rest.
+ * <p>The file name identifies the base, and the file length is the position at which to resume.
+ * There is thus no separate metadata file that could get out of sync. The name starts like that of
+ * a temporary file, so that older Millrace releases delete it as a leftover.
+ *
+ * <p>The file is fsynced at regular byte intervals, and writing continues only after each fsync. A
+ * restart truncates the file to the last fsynced position, because a power cut may have left holes
+ * after it.
  *
  * <p>If the file cannot be written, read or verified, it is deleted, and the next transfer begins
  * at byte 0.
@@ -124,7 +126,8 @@ public final class PartialBase implements WritableByteChannel {
 
   private void cutToLastFsync() throws IOException {
     long bytes = Math.min(openFile().size(), base.bytes());
-    // Subtract 1: if the file ends exactly at an fsync position, that fsync may not have completed.
+    // Round down to the last completed fsync. An fsync is known to be complete only if at least one
+    // byte was written after it, so subtract 1 first.
     position = Math.max(0, bytes - 1) / fsyncBytes() * fsyncBytes();
     openFile().truncate(position);
   }

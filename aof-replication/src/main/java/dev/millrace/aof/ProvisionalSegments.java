@@ -12,10 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest segments, which the manifest does not list yet. The journal writes to a new segment
- * before the previous one is fsynced ({@link LogSyncer}). After a process crash these segments are
- * a valid part of the AOF. After a power cut the previous segment may be torn. The segments after
- * it then count as part of the torn tail, and none of their data was durable.
+ * The newest segments, which the manifest does not list yet. They exist because the journal starts
+ * a new segment at once, while {@link LogSyncer} lists it only after fsyncing the previous one.
+ *
+ * <p>After a process crash, these segments are a valid part of the AOF. After a power cut, a
+ * segment may be torn. Recovery then discards all segments after the torn one, which is safe
+ * because none of their data counted as durable.
  *
  * @param unsealed the manifest's last segment and all later ones; empty if there are no later ones
  */
@@ -35,8 +37,9 @@ record ProvisionalSegments(List<SegmentName> unsealed) {
   }
 
   /**
-   * Returns the segments after a torn or missing one, oldest first. A segment that the ledger
-   * records as fsynced counts as corrupt rather than torn, and is ignored here.
+   * Returns the segments that follow the first torn or missing segment, oldest first. Segments that
+   * the ledger records as fsynced are not examined. A crash cannot tear those, so any damage in
+   * them is corruption.
    */
   List<SegmentName> afterTorn(SegmentStore store, StreamScanner scanner, LedgerState state)
       throws IOException {

@@ -6,11 +6,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * A shared bytes-per-second limit for background work. The work is split into steps small enough
- * that clients sharing the CPU, disk or network wait less than a millisecond.
+ * A shared bytes-per-second limit for background work. The work competes with clients for the CPU,
+ * the disk or the network. It is therefore split into small steps, each of which delays clients by
+ * less than a millisecond.
  *
- * <p>Uses the virtual scheduling form of the generic cell rate algorithm (ITU-T I.371): each step
- * advances a single due time by its cost.
+ * <p>The limiter stores only the time at which the next step may run. Each step advances that time
+ * by its size divided by the rate. This is the virtual scheduling form of the generic cell rate
+ * algorithm (ITU-T I.371).
  *
  * <p>Owned by: any thread that does such work.
  */
@@ -20,7 +22,8 @@ public final class RateLimit {
 
   private static final long STEPS_PER_SECOND_MIN = 16;
 
-  // The most oversleep that later steps make up for. Making up for more would cause a burst.
+  // If a thread sleeps too long, later steps wait less to make up for it, but by at most this much.
+  // Catching up on more would cause a burst.
   private static final long LATE_NANOS_MAX = 2_000_000;
   private static final long SECOND_NANOS = 1_000_000_000;
 
@@ -83,8 +86,8 @@ public final class RateLimit {
       return 0;
     }
     long now = environment.nanoTime();
-    // All threads share dueNanos. Add at most one second per step, so that raising a very low limit
-    // takes effect quickly.
+    // Charge at most one second per step. Under a very low limit, dueNanos could otherwise move far
+    // into the future, and all threads would keep waiting even after the limit was raised.
     long cost = Math.min(SECOND_NANOS, Math.round((double) bytes * SECOND_NANOS / rate));
     long due =
         dueNanos.updateAndGet(before -> Math.max(before - now, -LATE_NANOS_MAX) + now + cost);

@@ -13,13 +13,14 @@ import org.jspecify.annotations.Nullable;
  * its file size. Pure functions.
  */
 final class Retention {
-  // The default retention size is twice the base snapshot's size. Beyond that, a full sync (write,
-  // send and load a snapshot) is cheaper than a partial resync. The 1 GB minimum covers write peaks
-  // on small datasets.
+  // The default retention size is twice the size of the base snapshot. If a replica has missed more
+  // than that, it is cheaper to write, send and load a snapshot than to send the missed bytes. The
+  // size is at least 1 GB, so that a small dataset can absorb a burst of writes.
   private static final int AUTO_BASES = 2;
   private static final long AUTO_BYTES_MIN = 1L << 30;
 
-  // An in-memory AOF retains only enough for a briefly lagging replica.
+  // The retention limits of an in-memory AOF. They are just enough for a replica that falls behind
+  // briefly.
   private static final long MEMORY_BYTES_MAX = 64L << 20;
   private static final long MEMORY_MILLIS = 2000;
 
@@ -36,8 +37,9 @@ final class Retention {
   private Retention() {}
 
   /**
-   * Whether an in-memory AOF should drop the data before {@code end} although a reader still needs
-   * it (law L7). Such a reader is too slow and must start over.
+   * Whether an in-memory AOF has grown so far past {@code end} that it must drop the older data to
+   * bound its memory (law L7). This applies even if a slow reader still needs that data; the reader
+   * must then start over.
    */
   static boolean isTooMuch(long end, long written) {
     return written - end > UNSENT_MEMORY_BYTES_MAX;
@@ -88,8 +90,9 @@ final class Retention {
   }
 
   /**
-   * Returns the retention limit that disk space imposes. The limit is half of the space that would
-   * be free with no segments on disk and one more base snapshot.
+   * Returns how many bytes of segments the disk has room to retain. The calculation starts from the
+   * space that would be free without any segments, subtracts the size of one more base snapshot,
+   * and halves the result.
    *
    * @param roomBytes see {@link SegmentedLog#roomBytes}
    */
@@ -111,14 +114,16 @@ final class Retention {
    * Returns the reason to delete the oldest segment, or null to keep it. The segment is kept if it
    * is open, if a restart needs it, or if no limit is exceeded. The caller checks for pins.
    *
-   * <p>The disk space limit always applies: files that a restart does not need may not use more
-   * space than remains free. Superseded bases count towards that limit, and are deleted before the
-   * first segment they need. They also count towards a configured retention size. They do not count
-   * towards the automatic size, because one base would use half of it.
+   * <p>There are limits on size, age and disk space. The disk space limit is exceeded when the
+   * files that a restart does not need take more space than remains free. That limit always
+   * applies. The other two do not apply to a segment that a reader still needs.
    *
-   * <p>A segment that a reader still needs is exempt from the size and time limits, but not from
-   * the disk space limit. Segments before a missing or corrupt one are deleted, because readers
-   * cannot use them.
+   * <p>Old base snapshots count towards the disk space limit, and towards a configured size limit.
+   * They do not count towards the automatic size limit, because a single base would use half of it.
+   * An old base is useless without the segments that follow it, so it is deleted before any of
+   * them.
+   *
+   * <p>Segments before a missing or corrupt one are deleted, because readers cannot use them.
    *
    * @param followedFrom the lowest offset that a reader needs; {@link Long#MAX_VALUE} without
    *     readers
@@ -165,11 +170,13 @@ final class Retention {
   }
 
   /**
-   * Whether to delete the oldest base snapshot instead of the oldest segment, which ends at {@code
-   * end}. True if that base would be useless without the segment.
+   * Whether to delete the oldest base snapshot before the oldest segment, which ends at {@code
+   * end}. This is the case if the segment comes after that base, because the base would be useless
+   * without it.
    *
-   * <p>With automatic retention, also true if disk space is short and the segment is still recent.
-   * Recent means that a partial resync from the segment is cheaper than a full sync.
+   * <p>With automatic retention, the base also goes first if disk space is short and the segment is
+   * still worth keeping. A segment is worth keeping while a partial resync from it is cheaper than
+   * a full sync.
    */
   static boolean isBaseFirst(
       Reason reason, long end, List<BaseInfo> bases, long written, LogOptions options) {
@@ -253,8 +260,9 @@ final class Retention {
       long nowMillis) {
     long usedBytes = storedBytes(segments, segment.start(), end);
     if (!options.isRetentionAuto() && options.basesKept() > 1) {
-      // Superseded bases count towards the retention size. Add the largest base that is newer than
-      // the segment, because retention deletes the segment before that base.
+      // Old bases count towards a configured retention size. A base that is newer than this segment
+      // is deleted only after the segment, and so uses up part of the limit until then. Add the
+      // size of the largest such base.
       long segmentEnd = segment.end(end);
       usedBytes +=
           bases.stream()

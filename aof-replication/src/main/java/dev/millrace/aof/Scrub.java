@@ -18,8 +18,8 @@ public final class Scrub {
   private static final int STAMPS_PER_STEP = 256;
   private static final long WHOLE_FILE_PERIOD_MILLIS = TimeUnit.HOURS.toMillis(6);
 
-  // The open segment is verified repeatedly as it grows: at 1 MB/s on average, and at most every 5
-  // s.
+  // The open segment is verified again and again as it grows. The pause between two verifications
+  // is 1 s per MB of its size, and at least 5 s.
   private static final long OPEN_BYTES_PER_MILLI = 1000;
   private static final long OPEN_PERIOD_MILLIS_MIN = 5000;
 

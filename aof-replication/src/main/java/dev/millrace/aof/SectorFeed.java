@@ -7,12 +7,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Copies the backlog to a {@link LogWriter}, ending every write at a command or transaction
- * boundary or at a disk sector boundary.
+ * Copies the backlog to a {@link LogWriter}. Every write ends either after a complete command or
+ * transaction, or at the end of a disk sector.
  *
- * <p>After a power cut, a partly written sector can end in zeros. This alignment keeps those zeros
- * from starting in the middle of a value. Otherwise even short commands would need a checksum
- * ({@link Proof}).
+ * <p>If a write ended in the middle of both a sector and a value, a power cut could leave zeros in
+ * the rest of that sector. Zeros inside a value are valid RESP, so recovery would not notice them.
+ * Even short commands would then need a checksum ({@link Proof}).
  *
  * <p>Owned by: journal thread.
  */

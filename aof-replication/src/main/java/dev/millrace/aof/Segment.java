@@ -29,7 +29,8 @@ final class Segment extends CheckedFile {
   private final long savedBytes;
   private final AtomicInteger readers = new AtomicInteger();
   private volatile Form form;
-  // Needs no volatile: seal() publishes this field through its volatile write to the content field.
+  // This field need not be volatile. seal() sets it before writing the volatile field "content",
+  // which makes it visible to other threads.
   private long sealedMillis;
   private volatile Content content = new Content(0, 0, false);
   private volatile boolean recreated;
@@ -161,7 +162,10 @@ final class Segment extends CheckedFile {
     recreated = true;
   }
 
-  /** Whether a writer must open the file again before its first write. */
+  /**
+   * Whether the file was deleted and recreated while it was empty. A writer's handle may then point
+   * to the deleted file, so the writer must reopen the file before its first write.
+   */
   boolean isRecreated() {
     return recreated;
   }

@@ -99,7 +99,10 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
     }
   }
 
-  /** Creates the first segment for an AOF that consists only of a base, without a manifest. */
+  /**
+   * Creates an empty first segment, for a directory that has a base snapshot but neither segments
+   * nor a manifest.
+   */
   private static Link firstAfterBase(SegmentStore store, long from, List<Link> needed)
       throws IOException {
     SegmentName name = new SegmentName(from);

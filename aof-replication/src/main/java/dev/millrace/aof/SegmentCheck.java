@@ -140,12 +140,13 @@ final class SegmentCheck {
   }
 
   /**
-   * Returns the offset at which the open segment's valid data ends. Valid data consists of complete
-   * commands, and stops at the first checksum mismatch in a checkpoint or a {@link Proof}.
+   * Returns the offset at which the open segment's valid data ends. Data is valid if it consists of
+   * complete commands and matches its checksums. The checksums come from the ledger's checkpoints
+   * and from the stream itself ({@link Proof}).
    *
-   * <p>Data that the ledger records as fsynced cannot be torn, so a mismatch there is corruption.
-   * If fsynced data is missing, the result is less than {@link LedgerState#durable} and the caller
-   * decides whether to accept the loss.
+   * <p>A crash cannot tear data that the ledger records as fsynced, so a mismatch in such data is
+   * reported as corruption. If fsynced data is missing, the result is less than {@link
+   * LedgerState#durable} and the caller decides whether to accept the loss.
    */
   long openEnd(LedgerState state, StreamScanner scanner, List<String> report) throws IOException {
     long start = name().startOffset();
@@ -233,9 +234,9 @@ final class SegmentCheck {
   }
 
   /**
-   * Makes the bytes up to {@code end} durable, because a killed server may have left some only in
-   * the page cache. Rewrites the bytes first, because an fsync skips pages for which an earlier
-   * fsync failed.
+   * Rewrites and fsyncs the bytes up to {@code end}. A killed server may have left some of them
+   * only in the page cache. An fsync alone is not enough: if an earlier fsync failed, the kernel
+   * skips the affected pages until they are written again.
    *
    * @param durable the offset up to which the bytes are known to be fsynced
    */
@@ -256,7 +257,10 @@ final class SegmentCheck {
     }
   }
 
-  /** A best-effort fsync for when {@link #forceAnew} is deferred by a full disk. */
+  /**
+   * Fsyncs the segment without rewriting it, and only logs a warning if the disk is full. This is
+   * the fallback while {@link #forceAnew} has to wait for free space.
+   */
   void forceIfPossible() throws IOException {
     try {
       store.sync(name().fileName());

@@ -57,8 +57,8 @@ public final class SegmentCompression {
   }
 
   /**
-   * Picks the newest compressible segment. If compression falls behind, retention deletes the
-   * oldest segments anyway.
+   * Picks the newest segment that can be compressed. Starting with the oldest could waste work when
+   * compression falls behind, because retention deletes those segments first.
    */
   private @Nullable Segment next() {
     for (Segment segment : Arrays.asList(segments.all()).reversed()) {

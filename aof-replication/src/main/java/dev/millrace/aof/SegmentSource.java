@@ -84,8 +84,8 @@ public final class SegmentSource implements AutoCloseable {
     Check.that(maxBytes > 0, "a piece has at least one byte");
     long written = log.writtenOffset();
     Segment current = current(written);
-    // The written offset may already be in the next segment before we see the current segment as
-    // sealed.
+    // Stop at the segment's end as well as at the written offset. The journal may have just sealed
+    // this segment and moved on to the next one.
     long bytes = current == null ? 0 : Math.min(current.end(written), written) - offset;
     if (current == null || bytes <= 0) {
       return null;
@@ -184,8 +184,8 @@ public final class SegmentSource implements AutoCloseable {
     closeFile();
     Segment next = segments.addReader(offset);
     if (next == null) {
-      // Retention revokes our Pin before it deletes the segment, so report the revocation if there
-      // was one.
+      // The segment has been deleted. If retention deleted it, it revoked our Pin first, and
+      // requireHeld() throws an error that gives the reason.
       requireHeld();
       throw new IOException("the AOF no longer contains offset " + offset);
     }

@@ -190,7 +190,10 @@ public final class SegmentedLog implements AutoCloseable {
     return fsyncs;
   }
 
-  /** Free disk space at the last check, plus the bytes retained only for replicas. Any thread. */
+  /**
+   * Returns the disk space that would be free after deleting the files that are kept only for
+   * replicas, as of the last check. Any thread.
+   */
   public long roomBytes() {
     return segments.roomBytes();
   }
@@ -222,8 +225,8 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Returns how close retention is to deleting the position that a replica's {@link Claim}
-   * protects.
+   * Returns how much more can be written before retention deletes data that a replica still needs.
+   * The {@link Claim} gives the replica's offset.
    */
   public @Nullable Headroom headroom(Claim claim, long end) {
     return segments.headroom(claim, end, options);
@@ -306,8 +309,8 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Opens the AOF for frequent short reads from {@code offset} on. Returns null if the AOF no
-   * longer contains the offset. Verifies sealed segments, but not the open one.
+   * Opens the AOF for reading from {@code offset} on, or returns null if the offset is deleted.
+   * Only sealed segments are verified, which keeps frequent short reads cheap.
    */
   public @Nullable SegmentSource openTransfer(long offset) {
     return SegmentSource.open(
@@ -383,7 +386,8 @@ public final class SegmentedLog implements AutoCloseable {
   void changeHistory(long offset, ReplicationHistory newHistory, JournalHealth health)
       throws IOException {
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory));
-    // Fsync the new ID now, because a copy of this AOF may continue under the old ID (law L5).
+    // Fsync the new ID now, or a crash could leave the next writes recorded under the old ID. A
+    // copy of this AOF may continue under that ID with different writes (law L5).
     health.withRoom(ledger::sync);
     history = newHistory;
   }

@@ -12,14 +12,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes stock Redis refuse the manifest whenever it would load wrong data (decision 0055). There
- * are two cases. First, Redis would miss segments that the manifest does not list yet. Second,
- * Redis starts each file in database 0, so it <i>misreads</i> a replica's segment that continues in
- * another database without a {@code SELECT}.
+ * Makes stock Redis refuse to start on this AOF whenever it would load wrong data (decision 0055).
+ * There are two cases. First, Redis would miss segments that the manifest does not list yet.
+ * Second, Redis starts each file in database 0, but a replica's segment may continue in another
+ * database without a {@code SELECT}. Redis would then <i>misread</i> the segment, that is, apply it
+ * to the wrong database.
  *
  * <p>The barrier is a manifest line that Redis rejects. The line is appended before the affected
- * bytes are written. It is not fsynced, because the journal must not wait, so the guarantee covers
- * a process crash but not a power cut.
+ * bytes are written. It is not fsynced, because the journal must not wait. The barrier therefore
+ * survives a process crash, but may be lost in a power cut.
  *
  * <p>Threads: any. The monitor is never held during an fsync, and never taken by the executor.
  */
@@ -56,8 +57,9 @@ public final class StockBarrier {
   }
 
   /**
-   * Returns a copy of the manifest that flags the newest segment without a leading SELECT as unsafe
-   * for stock Redis. For callers that do not know in which database each segment starts.
+   * Finds the newest segment that does not begin with a SELECT, and returns a copy of the manifest
+   * that flags it as unsafe for stock Redis. Such a segment is safe only if it starts in database
+   * 0. Use this method when the database is unknown.
    */
   static Manifest suspect(SegmentStore store, Manifest manifest) throws IOException {
     Manifest plain = new Manifest(manifest.base(), manifest.baseSequence(), manifest.segments());
@@ -74,8 +76,8 @@ public final class StockBarrier {
   }
 
   /**
-   * Flags every segment that does not begin with a {@code SELECT} as unsafe for stock Redis. Does
-   * I/O.
+   * Flags the AOF as unsafe for stock Redis if any segment in the manifest does not begin with a
+   * {@code SELECT}. Does I/O.
    */
   public void suspectAll() throws IOException {
     Manifest listed = Manifest.read(store, logName);
@@ -107,8 +109,8 @@ public final class StockBarrier {
   }
 
   /**
-   * Appends any missing barrier lines to the manifest. Call before the journal writes to {@code
-   * segment}.
+   * Appends the lines that make stock Redis refuse the manifest, if they are needed and not there
+   * yet. Call before the journal writes to {@code segment}.
    */
   synchronized void raiseFor(long segment) throws IOException {
     newestSegment = segment;

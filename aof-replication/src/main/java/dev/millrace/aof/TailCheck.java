@@ -15,19 +15,20 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * The result of checking a segment's tail, for which the ledger has no checksum. Each long command
- * is compared with the checksum that precedes it in the stream ({@link Proof}).
+ * The result of checking the tail of a segment. The ledger has no checksum for the tail, so each
+ * long command is compared with the checksum that precedes it in the stream ({@link Proof}).
  *
  * @param torn the offset of the first command that fails its checksum
- * @param doubtful the offsets of earlier commands that have no checksum and contain zeros that look
- *     like a lost sector. These commands must not be truncated, because the zeros may be fsynced
- *     client data
+ * @param doubtful the offsets of suspect commands before any torn one. They have no checksum, and
+ *     contain zeros that look like a lost disk sector. Recovery must keep these commands, because a
+ *     client may really have written the zeros and they may have been fsynced
  */
 public record TailCheck(OptionalLong torn, List<Long> doubtful) {
 
   /**
-   * The zeros to look for at the end of a sector. Only the end is checked: if another program wrote
-   * the AOF, a lost sector may still start with data from an earlier write.
+   * A disk sector that ends in these zeros may have been lost in a power cut. The start of the
+   * sector is not checked. If another program wrote the AOF, it may have filled the sector in two
+   * writes, of which only the second was lost.
    */
   private static final MemorySegment ZEROED_SECTOR_END = MemorySegment.ofArray(new byte[64]);
 

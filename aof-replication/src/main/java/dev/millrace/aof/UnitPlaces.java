@@ -11,8 +11,9 @@ public final class UnitPlaces {
   private UnitPlaces() {}
 
   /**
-   * Whether {@code offset} is a command or transaction boundary. Scans its segment up to the
-   * offset. Returns true if the offset has been deleted.
+   * Whether {@code offset} is a command or transaction boundary. Finds out by scanning the segment
+   * up to that offset. If the segment has been deleted, the offset cannot be checked and the result
+   * is true.
    */
   public static boolean isBetween(SegmentedLog log, StreamScanner scanner, long offset)
       throws IOException {

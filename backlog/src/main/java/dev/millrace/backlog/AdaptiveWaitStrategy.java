@@ -12,13 +12,14 @@ import java.util.function.BooleanSupplier;
  * then yields, then parks. With two or fewer it parks immediately, because the publisher needs the
  * CPU.
  *
- * <p>A publisher pays one store-load fence and one volatile read, plus one unpark per parked
- * thread. The fence is required: the ring publishes with a release store, which could otherwise be
- * reordered after the read and cause a lost wake-up.
+ * <p>After publishing an entry, the publisher issues one store-load fence, does one volatile read
+ * of the waiter count, and unparks each parked thread. The fence is required because the ring
+ * publishes with only a release store. Without the fence, the count could be read before the entry
+ * is visible, and a wake-up could be lost.
  *
- * <p>Disruptor event processors call {@link #waitFor}; a consumer with timers calls {@link #await}
- * with a condition and a deadline. An interrupt does not end a wait and is cleared, because it
- * would close the channel at the thread's next file write.
+ * <p>Disruptor event processors call {@link #waitFor}. A consumer with timers calls {@link #await}
+ * with a condition and a deadline. An interrupt does not end a wait. The wait clears the interrupt
+ * flag, because Java closes a file channel when an interrupted thread writes to it.
  *
  * <p>At most {@value Sleepers#SLOTS} threads may be parked at a time. Thread-safe.
  */
@@ -29,7 +30,10 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
   private static final int SPINS = 200;
   private static final int YIELDS = 20;
 
-  /** How often a consumer polls an upstream consumer, because consumers do not signal progress. */
+  /**
+   * The polling interval of a consumer that must stay behind another consumer. It has to poll,
+   * because only publishers wake waiting threads.
+   */
   private static final long DEPENDENT_PARK_NANOS = 20_000;
 
   private final Environment environment;
@@ -68,11 +72,14 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
 
   /**
    * Waits until {@code ready} returns true or the deadline passes. The condition is checked before
-   * each park and after each signal. The thread that makes it true must then call {@link
-   * #signalAllWhenBlocking}, as publishing to a ring with this strategy does.
+   * each park and after each signal. A thread that makes the condition true must then call {@link
+   * #signalAllWhenBlocking}. A ring that uses this strategy makes that call on every publish.
    *
-   * <p>To poll a ring, use {@code ring.isAvailable(next)}: the cursor of a multi-producer ring runs
-   * ahead of the published entries. Does not allocate; store {@code ready} in a field.
+   * <p>To wait for a ring entry, use {@code ring.isAvailable(next)} as the condition. Do not use
+   * the ring's cursor, which runs ahead of the published entries if there are several producers.
+   *
+   * <p>This method does not allocate. Keep {@code ready} in a field, so that the caller does not
+   * allocate either.
    *
    * @param deadlineNanos a {@link System#nanoTime} value, or {@link #NO_DEADLINE}
    * @return whether {@code ready} returned true
@@ -87,7 +94,9 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
     while (true) {
       int slot = sleepers.enter();
       try {
-        // enter() is a full fence: either we see the published entry, or the publisher sees us.
+        // Check again after registering, so that no wake-up is lost. enter() is a full fence:
+        // either this thread sees the published entry, or the publisher sees this thread and wakes
+        // it.
         if (ready.getAsBoolean()) {
           return true;
         }

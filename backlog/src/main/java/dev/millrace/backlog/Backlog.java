@@ -119,12 +119,12 @@ public final class Backlog implements AutoCloseable {
   // ---- methods for the writer thread
 
   /**
-   * Returns whether {@code bytes} more fit within the size limit. On false, the caller should stop
-   * accepting requests and retry later.
+   * Returns whether {@code bytes} more fit within the size limit. If they do not, the caller should
+   * call {@link #publish}, stop accepting requests and retry later.
    *
-   * <p>False has two causes: a {@link Hold} lags behind the published offset, or slow readers still
-   * reference too many trimmed blocks. The result is never false when waiting would not help. Call
-   * {@link #publish} before waiting.
+   * <p>The backlog can be full for two reasons: a {@link Hold} lags behind the published offset, or
+   * slow readers still reference too many trimmed blocks. If waiting would not free any space, this
+   * method returns true even beyond the limit.
    */
   public boolean hasRoom(long bytes) {
     assert isWriter();
@@ -139,8 +139,9 @@ public final class Backlog implements AutoCloseable {
     if (holdsStart() < published) {
       return false;
     }
-    // No hold lags now, but one may have advanced since the trim above, so trim again. If nothing
-    // is left to trim, return true, because waiting would not free any space.
+    // Every Hold has caught up. One of them may have done so after the trim above, so trim again.
+    // If nothing is left to trim, accept the bytes even beyond the limit, because waiting would not
+    // free any space.
     boolean moreToTrim = trim();
     return windowBytes() + bytes <= limit || (!moreToTrim && holdsStart() >= published);
   }
@@ -331,8 +332,9 @@ public final class Backlog implements AutoCloseable {
     do {
       before = holds;
     } while (!HOLDS.compareAndSet(this, before, HoldSet.with(before, hold)));
-    // The writer sets trimIntent before reading the holds, and we read trimIntent after registering
-    // the hold, so at least one side sees the other.
+    // Give up if the writer is trimming this offset. The writer sets trimIntent and then reads the
+    // holds, while this method adds its hold and then reads trimIntent. In a race, at least one
+    // thread therefore sees the other's write and backs off.
     if (trimIntent > offset) {
       hold.close();
       return null;
@@ -419,8 +421,8 @@ public final class Backlog implements AutoCloseable {
     long before = trimIntent;
     trimIntent = end;
     if (end > holdsStart()) {
-      // A hold was added concurrently, so keep the block, even though tryHold() may have seen
-      // trimIntent and given up.
+      // Another thread has just added a hold on this block, so cancel the trim. That thread may
+      // have seen trimIntent and backed off too, but we cannot know that here.
       trimIntent = before;
       return false;
     }

@@ -45,7 +45,10 @@ final class Block {
   /** Which block of the stream this is: its first offset divided by the block size. */
   private long number;
 
-  /** Set before a closing backlog drops its reference; the last release then unmaps the block. */
+  /**
+   * True once the backlog is closing. The thread that releases the last reference must then unmap
+   * the block. Set before the backlog releases its own reference.
+   */
   private volatile boolean abandoned;
 
   /** Maps the memory for a new block, whose reference count starts at 0. */
@@ -78,7 +81,8 @@ final class Block {
     int now = references;
     while (now != 0) {
       if (REFERENCES.compareAndSet(this, now, now + 1)) {
-        // The number changes only at 0 references, so it is stable now.
+        // Check that the block has not been reused for another part of the stream. The block number
+        // cannot change while we hold a reference.
         if (number == expectedNumber) {
           return true;
         }
@@ -100,7 +104,8 @@ final class Block {
   void release() {
     int before = (int) REFERENCES.getAndAdd(this, -1);
     if (before <= 1) {
-      // An open backlog holds the last reference, which only tryReclaim() drops.
+      // This was the last reference, which is legal only after the backlog has closed. An open
+      // backlog keeps a reference of its own, and drops it only through tryReclaim().
       Check.that(before == 1 && abandoned, "a block with %d references was released", before);
       BlockMemory.unmap(address, bytes);
     }

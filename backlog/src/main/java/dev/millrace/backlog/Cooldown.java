@@ -26,7 +26,7 @@ public final class Cooldown {
     startedMillis = NOT_STARTED;
   }
 
-  /** Whether the cooldown was started and not cancelled, even if it has expired. */
+  /** Returns true from {@link #start} until {@link #cancel}, even after the delay has passed. */
   public boolean wasStarted() {
     return startedMillis != NOT_STARTED;
   }

@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The divergence point of two servers' replication streams, which are identical up to this offset
- * (law L5).
+ * The divergence point of two servers: the offset up to which their replication streams are
+ * identical (law L5).
  *
- * <p>Only one server ever writes under a replication ID. Two servers that share an ID therefore
- * have the same bytes up to the lower of their two offsets for that ID. The divergence point is the
- * highest such offset over all shared IDs. IDs known to only one server are ignored. An ID without
- * writes ends at the same offset as the ID before it.
+ * <p>Only one server ever writes under a replication ID. So if one server has an ID's stream up to
+ * offset 100 and the other up to offset 80, their first 80 bytes are identical. This comparison is
+ * made for every ID that both servers know, and the highest result is the divergence point. An ID
+ * under which nothing was written ends at the same offset as the ID before it.
  *
  * @param id a replication ID that is valid on both servers up to the offset
  * @param offset where the streams diverge, or where the shorter one ends

@@ -27,8 +27,9 @@ public final class Pace implements SequenceBarrier {
   private long wanted;
 
   /**
-   * Whether the last wait for an event was shorter than {@code napNanos}. If not, a timed sleep
-   * would only add a wake-up.
+   * Whether the consumer should try a timed sleep before it asks to be woken. True if the last
+   * event arrived within {@code napNanos}. When events are rarer, the sleep would end with nothing
+   * to do and only cost an extra wake-up.
    */
   private boolean isNapWorthwhile = true;
 
@@ -103,7 +104,8 @@ public final class Pace implements SequenceBarrier {
       consumer = Thread.currentThread();
     }
     environment.parkNanos(nanos);
-    // Clear the interrupt flag, which would close the channel at the next file write.
+    // Clear the interrupt flag, because Java closes a file channel when an interrupted thread
+    // writes to it.
     Thread.interrupted();
   }
 

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The current replication ID and the earlier IDs, each with the offset up to which it is valid (law
- * L5). A master writes under an ID only from its promotion or startup until it stops being master,
- * so two different streams never share an ID.
+ * L5). A server generates a new ID when it starts as a master or is promoted. It writes under that
+ * ID only until it stops being master. Two different streams therefore never share an ID.
  *
  * <p>Redis remembers one previous ID. This class remembers more, so that a replica can still
  * partially resync after several master restarts.
@@ -144,9 +144,12 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Rolls back to the divergence point. The replication ID shared with the other server becomes
-   * current again, but this server may not write under that ID. The IDs of the discarded writes
-   * stay valid up to the divergence point, because replicas may still use those IDs.
+   * Returns the history after a rollback to the divergence point. The replication ID that both
+   * servers share at that point becomes the current ID. It counts as received from a master, so
+   * this server may not add its own writes under it.
+   *
+   * <p>The IDs under which the discarded writes were made are remembered, because replicas may
+   * still use them. They are now valid only up to the divergence point.
    */
   public ReplicationHistory backAt(ForkPoint fork) {
     if (!fork.id().equals(id)) {
@@ -167,8 +170,9 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
         all.add(new Earlier(each.id(), Math.min(each.validUpTo(), offset)));
       }
     }
-    // If nothing was written under the local ID, insert it second. The ID under which the data was
-    // written then stays first, so PSYNC uses that ID even after repeated ID changes.
+    // The outgoing ID normally goes first in the list. If this server generated that ID and wrote
+    // nothing under it, it goes second. The ID of the most recent writes thus stays first, and
+    // PSYNC still sends that ID after several ID changes.
     int place = isNothingUnderId(offset) ? Math.min(1, all.size()) : 0;
     all.add(place, new Earlier(id, offset));
     return shortened(all);

@@ -9,9 +9,11 @@ import java.util.concurrent.locks.LockSupport;
  * The threads that are parked, or about to park, until an event is published.
  *
  * <p>A waiter registers, rechecks its condition and parks. A publisher stores its event, issues a
- * fence and reads the waiter count. Registration uses two atomic writes, so either the waiter sees
- * the event or the publisher sees the waiter. The publisher deregisters each thread that it wakes,
- * so there is one unpark per park. Thread-safe.
+ * fence and reads the waiter count. The two atomic writes of a registration also act as a fence. So
+ * either the waiter sees the event or the publisher sees the waiter, and no wake-up is lost.
+ *
+ * <p>The publisher deregisters each thread that it wakes, so a parked thread is unparked only once.
+ * Thread-safe.
  */
 final class Sleepers {
   /** Maximum number of parked threads. */
@@ -34,7 +36,9 @@ final class Sleepers {
     throw new AssertionError("more than " + SLOTS + " threads wait on one ring");
   }
 
-  /** Deregisters the calling thread, unless a publisher already has. */
+  /**
+   * Deregisters the calling thread. Does nothing if {@link #wakeAll} has already deregistered it.
+   */
   void leave(int slot) {
     if (slots.compareAndSet(slot, Thread.currentThread(), null)) {
       count.getAndDecrement();

@@ -76,7 +76,8 @@ public final class StreamRing implements AutoCloseable {
    */
   public Pace addConsumer(String threadName, EventHandler<StreamEvent> handler) {
     Check.that(!started, "a consumer was added to a running ring");
-    // Entries are freed only at the end of a batch, so leave half the ring for the producer.
+    // Limit a batch to half of the ring. A consumer frees its entries only when the batch ends, and
+    // the producer needs free entries in the meantime.
     int batchMax = Math.max(1, ring.getBufferSize() / 2);
     Pace pace = new Pace(environment, ring.newBarrier(), waiting);
     BatchEventProcessor<StreamEvent> processor =

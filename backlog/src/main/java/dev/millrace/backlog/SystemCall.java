@@ -11,13 +11,15 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
 
 /**
- * A Linux libc function that takes up to six integer or pointer arguments and reports failure
- * through errno, such as {@code mmap(2)} or {@code dup(2)}.
+ * A Linux libc function, such as {@code mmap(2)} or {@code dup(2)}. The function may take up to six
+ * integer or pointer arguments, and must report failure through errno.
  *
- * <p>All functions are bound with one signature of six {@code long}s. This works on x86-64 and
- * aarch64, where the arguments, including varargs, are passed in registers and the callee reads
- * only the registers and bits it declares. The JVM generates code for each distinct signature, and
- * one signature per function cost 10 % of the startup time.
+ * <p>All functions are bound with the same signature of six {@code long}s, because the JVM
+ * generates code for each distinct signature. Binding each function with its real signature took 10
+ * % of the startup time.
+ *
+ * <p>The shared signature is safe on x86-64 and aarch64. Both pass these arguments in registers,
+ * including varargs, and a function ignores the registers and bits that it does not declare.
  *
  * <p>Thread-safe.
  *
@@ -123,8 +125,8 @@ public record SystemCall(MethodHandle function, boolean returnsInt) {
   }
 
   /**
-   * Whether a negative result is an errno that file systems use for unsupported operations. Invalid
-   * arguments produce the same errors.
+   * Whether a call's negative result may mean that the file system does not support the operation.
+   * This is not certain, because an invalid argument gives the same errno values.
    */
   public static boolean isUnsupported(long failure) {
     return failure == -EINVAL || failure == -ENOSYS || failure == -EOPNOTSUPP || failure == -EBADF;

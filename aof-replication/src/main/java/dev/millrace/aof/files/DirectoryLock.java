@@ -40,7 +40,8 @@ public final class DirectoryLock implements AutoCloseable {
 
   private static final int ATTEMPTS_MAX = 100;
 
-  // Grace period for an owner that was signalled but has not yet marked itself as shutting down.
+  // How long to wait for a lock whose owner is not marked as shutting down. The owner may have just
+  // received a shutdown signal, and not yet have updated the lock file.
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path path;
@@ -77,8 +78,8 @@ public final class DirectoryLock implements AutoCloseable {
       boolean ending = false;
       while (!lock.isTaken()) {
         String[] found = read(lock.path).split("\n", -1);
-        // If the file is missing, keep the last known state: an owner deletes the file just before
-        // unlocking.
+        // If the lock file is missing, keep the previous value of "ending". The owner deletes the
+        // file just before it unlocks, so it may still be shutting down.
         ending = found.length > 2 ? found[2].equals(ENDING) : ending;
         long wait = ending ? patience.toNanos() : Math.min(patience.toNanos(), GRACE_NANOS);
         if (environment.nanoTime() - started >= wait) {
@@ -128,7 +129,8 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       locked.write(text(false));
     } catch (IOException e) {
-      // The text cannot be written, for example on a full volume, but the lock is still valid.
+      // We cannot write our token, for example on a full volume, so we cannot read it back. The
+      // lock itself is valid, so keep it.
       return true;
     }
     return read(path).equals(text(false));

@@ -98,7 +98,8 @@ public final class FileSegmentFile implements SegmentFile {
     } catch (ClosedChannelException e) {
       interrupted |= Thread.interrupted();
       reopen(used);
-      // Java reports only the interrupt, even if the fsync failed.
+      // The outcome of the fsync is unknown, because Java reports only the interrupt even if the
+      // fsync failed. So throw instead of retrying.
       throw new InterruptedIOException("interrupted during fsync of " + path);
     } catch (IOException e) {
       throw told(e, path);
@@ -222,7 +223,8 @@ public final class FileSegmentFile implements SegmentFile {
       throw new IOException(path + " is closed");
     }
     if (channel.equals(broken)) {
-      // Reopening fails, as intended, if the segment was deleted while it was being sent.
+      // Do not create the file again. If the segment has been deleted, for example while it was
+      // being sent, reopening must fail.
       OpenOption[] again =
           Arrays.stream(options)
               .filter(o -> o != StandardOpenOption.CREATE_NEW)
@@ -239,7 +241,7 @@ public final class FileSegmentFile implements SegmentFile {
     String said = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
     boolean full = said.contains("no space left") || said.contains("quota exceeded");
     if (!full) {
-      // The message may be localized, so check the free space as well.
+      // The OS error message may not be in English, so also check whether the volume is full.
       Path parent = path.toAbsolutePath().getParent();
       full = parent != null && Files.exists(parent) && FileSegmentStore.usableBytes(parent) == 0;
     }

@@ -41,7 +41,8 @@ public final class FileSegmentStore implements SegmentStore {
       throw new NoSuchFileException(directory.toString());
     }
     if (mayCreate && parent != null && isEmptyDirectory(directory)) {
-      // The process that created the directory may have crashed before fsyncing the parent.
+      // An earlier process may have created this empty directory and crashed before making it
+      // durable. Fsync the parent directory to be sure.
       syncDirectory(parent);
     }
     requireDirectory();

@@ -94,7 +94,11 @@ public final class FileTrouble {
     }
   }
 
-  /** Describes the owner of the first parent directory that denies access, or else of the file. */
+  /**
+   * Finds the likely cause of a permission error, and describes its owner and mode. The cause is
+   * the first directory on the path that this process cannot enter. If there is none, it is the
+   * file itself, or its directory if the file does not exist.
+   */
   private static String culprit(Path file) throws IOException {
     Deque<Path> folders = new ArrayDeque<>();
     for (Path each = file.getParent(); each != null; each = each.getParent()) {

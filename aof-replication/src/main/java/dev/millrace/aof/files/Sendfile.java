@@ -18,8 +18,8 @@ import java.lang.foreign.ValueLayout;
  * <p>Owned by: no thread; each call uses the given descriptors and may block up to its timeout.
  */
 public final class Sendfile {
-  // Maximum bytes per sendfile call, which then takes tens of microseconds. A non-preemptive kernel
-  // occupies the core for the whole call.
+  // Maximum bytes per sendfile call. This keeps a call down to tens of microseconds. On a
+  // non-preemptive kernel, no other thread can use the core until the call returns.
   private static final long MOST_BYTES = 128 << 10;
   private static final short POLLOUT = 4;
   private static final int MSG_NOSIGNAL = 0x4000;

@@ -36,15 +36,16 @@ public record Manifest(
    */
   public static final long NOT_MISREAD = -1;
 
-  // Prefix of a line that makes stock Redis refuse the manifest: Redis rejects a file name with a
-  // slash, and prints the line. All Millrace releases accept the line, because it has type h.
+  // The start of a line that makes stock Redis refuse the manifest. Redis rejects a file name that
+  // contains a slash, and prints the line, so the name doubles as advice to the operator. All
+  // Millrace releases accept the line, because it is a history entry (type h).
   private static final String BARRIER = "file start-and-stop-Millrace-first/";
   private static final String BARRIER_END = " seq 1 type h";
   private static final String MISREAD = BARRIER + "no-SELECT-at-";
 
   /**
-   * A line that makes stock Redis refuse the manifest. It is added while some segments are not
-   * listed yet.
+   * A line that makes stock Redis refuse the manifest. It is present while the newest segments are
+   * not in the manifest yet, because Redis would load the AOF without them.
    */
   public static final String UNLISTED_LINE = BARRIER + "unlisted-segments" + BARRIER_END + "\n";
 
@@ -74,7 +75,8 @@ public record Manifest(
   }
 
   private static String temporaryName(String logName) {
-    // The name that Redis uses. Both servers ignore and remove a leftover file of this name.
+    // Redis uses the same name for its temporary manifest. Redis and Millrace thus both ignore and
+    // remove a leftover file.
     return "temp_" + fileName(logName);
   }
 
@@ -93,7 +95,10 @@ public record Manifest(
     return new Manifest(base, baseSequence, others, misread);
   }
 
-  /** Returns a copy recording that a stock server would apply the segment to the wrong database. */
+  /**
+   * Returns a copy of this manifest that flags a segment as unsafe for stock Redis, which would
+   * apply it to the wrong database.
+   */
   public Manifest misreadAt(long segment) {
     boolean isNew = segment > misread && (base == null || segment >= base.offset());
     return isNew ? new Manifest(base, baseSequence, segments, segment) : this;
@@ -225,8 +230,8 @@ public record Manifest(
     }
     Manifest manifest = parse(text);
     if (manifest.segments().isEmpty()) {
-      // Millrace always lists at least one segment. If an empty manifest were accepted, the base
-      // would look like an unlisted leftover.
+      // Millrace always lists at least one segment, so this manifest is corrupt. If recovery
+      // accepted an empty manifest, it would mistake the base snapshot for a leftover file.
       throw new IllegalArgumentException("it lists no segment");
     }
     return manifest;

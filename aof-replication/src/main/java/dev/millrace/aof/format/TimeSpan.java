@@ -4,14 +4,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary of consecutive {@link TimeMark}s, so that most lookups need not read the marks.
+ * The first and last of a series of {@link TimeMark}s. This summary is enough for most lookups,
+ * which then need not read the whole series.
  *
- * @param dense whether the time of every write in the span is known to about a second
+ * @param dense whether the marks are close enough together to give the time of every write to about
+ *     a second
  */
 public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
   /**
-   * The largest gap between two timestamps for which the time of the writes in between counts as
-   * known (to about a second).
+   * If two consecutive timestamps are at most this far apart, the time of each write between them
+   * counts as known to about a second.
    */
   public static final long KNOWN_MILLIS = 1250;
 

@@ -1,9 +1,11 @@
 package dev.millrace.aof.integrity;
 
 /**
- * Combines the CRC-32Cs of two adjacent byte ranges without rereading them. A checksum is a
- * polynomial remainder, which each following byte multiplies by x^8. The highest bit represents the
- * lowest power.
+ * Combines the CRC-32Cs of two adjacent byte ranges without rereading them.
+ *
+ * <p>A CRC is the remainder of a polynomial division, and each appended byte multiplies it by x^8.
+ * The combined CRC is therefore the first CRC, multiplied by x^8 once per byte of the second range,
+ * XOR the second CRC. In an int, the highest bit represents the lowest power of x.
  */
 public final class JoinedCrc {
   private static final int CASTAGNOLI = 0x82F63B78;

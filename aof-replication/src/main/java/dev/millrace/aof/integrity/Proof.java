@@ -20,8 +20,8 @@ import java.util.OptionalInt;
 public final class Proof {
 
   /**
-   * The smallest unit that a disk writes atomically. Only commands longer than this need a
-   * checksum.
+   * The size of a disk sector, the smallest unit that a disk writes atomically. Only commands
+   * longer than this need a checksum.
    */
   public static final int SECTOR_BYTES = 512;
 
@@ -38,7 +38,10 @@ public final class Proof {
 
   private Proof() {}
 
-  /** Returns a checksum {@code PING} with all digits zero, to be completed by {@link #fill}. */
+  /**
+   * Returns the encoded command {@code PING crc32c:00000000}. {@link #fill} replaces the zeros with
+   * the real checksum.
+   */
   public static byte[] blank() {
     return BLANK.clone();
   }

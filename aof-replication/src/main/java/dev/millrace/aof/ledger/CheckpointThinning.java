@@ -6,10 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Merges consecutive checkpoints, more aggressively the older they are. Afterwards, the error in a
- * write's timestamp is at most 1/{@value #PARTS} of the write's age. Corruption can be located to
- * within 1/{@value #PARTS} of the AOF, or one original checkpoint interval if that is larger. Pure
- * functions.
+ * Keeps the ledger small by merging consecutive checkpoints. Pure functions.
+ *
+ * <p>Checkpoints tell when data was written, so merging them makes those times less precise. The
+ * error may grow to 1/{@value #PARTS} of the data's age. For example, the time of a write from an
+ * hour ago is still known to about 14 seconds.
+ *
+ * <p>Checkpoints also locate corruption, through their checksums. A merged checkpoint therefore
+ * covers at most 1/{@value #PARTS} of the AOF, or one normal checkpoint interval if that is larger.
  */
 final class CheckpointThinning {
   private static final long PARTS = 256;
@@ -35,8 +39,8 @@ final class CheckpointThinning {
     List<LedgerRecord> kept = new ArrayList<>(records.size());
     LedgerRecord.Checkpoint last = null;
     int lastIndex = 0;
-    // Time of the checkpoint before "last". All bytes that "last" covers were written after this
-    // time.
+    // The start of the period that the checkpoint in "last" covers, which is the time of the
+    // preceding checkpoint.
     long since = oldest.millis();
     for (LedgerRecord record : records) {
       if (record instanceof LedgerRecord.Checkpoint next) {

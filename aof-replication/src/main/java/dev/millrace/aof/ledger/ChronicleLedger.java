@@ -15,22 +15,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A {@link Ledger} stored in Chronicle Queue as a series of {@link LedgerFiles generations}. A new,
- * compacted generation begins at each startup and after many records, so that disk usage, heap
- * usage and startup time do not grow with the AOF's age.
+ * A {@link Ledger} stored in Chronicle Queue. At each startup, and again after many records, the
+ * ledger copies the records that still matter into a new queue, called a {@link LedgerFiles
+ * generation}. Disk usage, heap usage and startup time therefore do not grow with the AOF's age.
  *
  * <p>One thread does all I/O. Other threads enqueue records, and block only to read ({@link
- * #records}) or fsync ({@link #sync}). A full queue drops checkpoints, which only makes recovery
- * less precise.
+ * #records}) or fsync ({@link #sync}). If too many records are waiting, checkpoints are dropped,
+ * which only makes recovery less precise.
  *
  * <p>Nothing is written on a nearly full disk, because a write to a mapped page fails without disk
- * space. If the files then contain invalidated records, the directory is renamed to {@code
- * ledger.old}.
+ * space. An unwritten record may invalidate records that are already on disk. In that case the
+ * directory is renamed to {@code ledger.old}, so that recovery does not trust it.
  *
- * <p>All live records are also in memory, so the next generation restores them if the files are
- * deleted, truncated or corrupted. If that generation cannot be written either, the AOF continues
- * without a ledger and retries periodically. The stale directory is again renamed, so that recovery
- * does not trust it.
+ * <p>All live records are also in memory. If the files are deleted, truncated or corrupted, a new
+ * generation is written from memory. If that fails too, the directory is renamed in the same way,
+ * and the AOF continues without a ledger and retries periodically.
  *
  * <p>Owned by: ledger thread; the queue is guarded by the monitor.
  */
@@ -68,8 +67,8 @@ public final class ChronicleLedger implements Ledger {
   private long taken;
   private long synced;
   private long syncRequested;
-  // This many records must be fsynced. If that is impossible, the stale ledger is renamed to
-  // ledger.old.
+  // The number of appended records that sync() has required to be durable. If they cannot be
+  // fsynced, the ledger is renamed to ledger.old, so that recovery does not use it without them.
   private long requiredUpTo;
   private boolean suspended;
   private boolean closing;
@@ -207,7 +206,8 @@ public final class ChronicleLedger implements Ledger {
       }
     } catch (IOException | RuntimeException | Error e) {
       failure = e instanceof IOException io ? io : new IOException(e);
-      // Discard the records read so far, because an unread record may invalidate them.
+      // Do not use a partly read ledger. One of the unreadable records may have invalidated the
+      // records read so far.
       known = new LedgerDigest();
     }
     synchronized (this) {
@@ -221,9 +221,12 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Delays creating the first ledger so that the server starts faster: loading Chronicle occupies
-   * both cores of a small machine for about 0.3 s. The initial records wait in the queue. The first
-   * checkpoint ends the delay, so that the ledger is ready before the first segment roll.
+   * Delays creating the ledger of a new AOF, so that the server starts faster. Loading Chronicle
+   * keeps both cores of a small machine busy for about 0.3 s. Meanwhile, records are queued in
+   * memory.
+   *
+   * <p>The wait ends at the latest when the first checkpoint is queued, so that the ledger is ready
+   * before the first segment is full.
    */
   private synchronized void awaitNeed() {
     long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FIRST_OPENING_MILLIS);
@@ -259,8 +262,9 @@ public final class ChronicleLedger implements Ledger {
       throw new IOException("closed while waiting for disk space for the ledger");
     }
     synchronized (this) {
-      // Include the records that were queued while the ledger was unwritable. From now on, sync()
-      // waits for the fsync again.
+      // Add the records that were queued while the ledger was unwritable, so that the new
+      // generation includes them. Then end the suspension, during which sync() returned without
+      // waiting for an fsync.
       take();
       suspended = false;
     }
@@ -348,8 +352,9 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Prepares a retry after a write failure. The first retry reuses the ledger directory. The second
-   * renames that directory to {@code ledger.old} first. Later retries are also delayed.
+   * Prepares a retry after a write failure. After the first failure, the retry uses the same ledger
+   * directory. From the second failure on, that directory is first renamed to {@code ledger.old}.
+   * From the third failure on, this method also waits before the retry.
    *
    * @return false if the ledger is closed
    */
@@ -404,9 +409,11 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Waits for free disk space; returns false if the ledger is closed first. If a {@link #sync} call
-   * is waiting, renames the stale ledger to {@code ledger.old}. The caller must then start a new
-   * {@link LedgerGeneration}.
+   * Waits for free disk space; returns false if the ledger is closed first.
+   *
+   * <p>A {@link #sync} call must not wait for disk space. If one is pending, this method renames
+   * the outdated ledger to {@code ledger.old} instead, so that recovery cannot use it. The caller
+   * must then start a new {@link LedgerGeneration}.
    */
   private boolean awaitRoom() throws IOException {
     while (true) {

@@ -46,8 +46,9 @@ final class ChronicleRecords implements RecordQueue {
   private static final String RECORDS = "19700101F.cq4";
   private static final int RECORDS_BYTES = (int) (BLOCK_BYTES + BLOCK_BYTES / 4);
 
-  // How long Chronicle waits for another process to finish a header. There is no other writer, so a
-  // missing header means corruption.
+  // How long Chronicle waits for another process to finish writing a file header. The wait is
+  // short, because the ledger has no other writer: an unfinished header means that the file is
+  // corrupt.
   private static final long HEADER_TIMEOUT_MILLIS = 250;
 
   static {
@@ -71,10 +72,12 @@ final class ChronicleRecords implements RecordQueue {
   }
 
   /**
-   * Makes Chronicle register its shutdown hook now. If the JVM is already shutting down, the first
-   * attempt to register throws, and this method absorbs that exception. During a ledger read, the
-   * exception would look like corruption. While the ledger is being opened, it would lose the AOF's
-   * final records.
+   * Makes Chronicle register its JVM shutdown hook now, where a failure is harmless. If the JVM is
+   * already shutting down, Chronicle's first attempt to register the hook throws.
+   *
+   * <p>Without this method, that exception would come later. It could hit a read and make the
+   * ledger look corrupt. Or it could keep the ledger from opening, and the final records would be
+   * lost.
    */
   private static void registerShutdownHook() {
     try {
@@ -174,7 +177,8 @@ final class ChronicleRecords implements RecordQueue {
       appender.writeBytes((BytesOut<?> to) -> to.write(encoded));
 
     } catch (RuntimeException | Error e) {
-      // Writing a mapped page on a full disk throws InternalError rather than an exception.
+      // Catch Error too, because the JVM throws InternalError if a mapped page is written on a full
+      // disk.
       throw failure("cannot write", directory, e);
     }
   }

@@ -24,9 +24,11 @@ public interface Ledger extends Closeable {
   void append(LedgerRecord record);
 
   /**
-   * Fsyncs all appended records, so that recovery cannot rely on state that they have invalidated.
-   * If the disk is full, hides the stale ledger from recovery instead, by renaming it. Never waits
-   * for disk space.
+   * Fsyncs all appended records. Use this after a record that invalidates earlier ones, such as a
+   * truncation, because recovery must not trust the earlier records any more.
+   *
+   * <p>Never waits for disk space. If the disk is full, the ledger is renamed instead, so that
+   * recovery does not find the outdated records.
    */
   void sync() throws IOException;
 

@@ -166,9 +166,9 @@ public final class LedgerCodec {
   }
 
   /**
-   * Encodes, in order: the current ID, the previous ID and its offset ({@code ""} and -1 for none),
-   * the {@code idIsOwn} flag, and all older IDs up to the end of the record. Early releases neither
-   * write nor read the flag and the older IDs.
+   * Encodes the replication IDs. The current ID comes first, followed by the previous ID and its
+   * offset ({@code ""} and -1 if there is none). Early Millrace releases write and read only these
+   * fields. Next comes the {@code idIsOwn} flag, and all older IDs fill the rest of the record.
    */
   private static void history(ByteBuffer to, ReplicationHistory history) {
     text(to, history.id().toString());

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * An in-memory, compacted list of ledger records. The list does not grow with the AOF's age: it
- * holds a few thousand records, plus a number proportional to the count of segments and bases.
+ * An in-memory list of ledger records that regularly drops the obsolete ones. Beyond a few thousand
+ * records, its size depends only on how many segments and bases exist, not on the AOF's age.
  *
  * <p>Owned by: one thread.
  */
@@ -48,8 +48,8 @@ final class LedgerDigest {
         case LedgerRecord.Cut cut -> kept.removeIf(k -> isPast(k, cut.offset()));
         case LedgerRecord.HistoryChanged h ->
             kept.removeIf(LedgerRecord.HistoryChanged.class::isInstance);
-        // Earlier truncation (Cut) records can go too, because recovery applies them before it
-        // writes Started.
+        // A Started record supersedes earlier starts and stops. It also supersedes earlier
+        // truncations (Cut), because recovery has applied those by the time it writes Started.
         case LedgerRecord.Started s ->
             kept.removeIf(k -> isStartOrStop(k) || k instanceof LedgerRecord.Cut);
         case LedgerRecord.StoppedCleanly s -> kept.removeIf(LedgerDigest::isStartOrStop);
@@ -74,7 +74,10 @@ final class LedgerDigest {
     };
   }
 
-  /** Marks a file as deleted so that its earlier records are dropped. Always returns false. */
+  /**
+   * Adds a deleted file to the set, so that the caller drops the earlier records about that file.
+   * Always returns false, so that the record of the deletion is dropped too.
+   */
   private static boolean isForgotten(Set<Long> gone, long which) {
     gone.add(which);
     return false;

@@ -63,8 +63,9 @@ final class LedgerGeneration implements AutoCloseable {
   }
 
   /**
-   * Throws if the files were deleted or truncated since the last call. They are memory-mapped, so
-   * further appends would be lost and could crash the process.
+   * Throws if this generation's files were deleted or truncated since the last call. Appending must
+   * then stop: the records would be lost, and writing to a truncated memory-mapped file can crash
+   * the process.
    */
   void requireWhole() throws IOException {
     for (Map.Entry<String, Long> file : sizes.entrySet()) {
@@ -83,8 +84,9 @@ final class LedgerGeneration implements AutoCloseable {
   }
 
   /**
-   * Makes this generation visible to readers, once all earlier records have been copied into it. A
-   * partial copy must stay hidden, because it could revive superseded state.
+   * Makes this generation visible to readers. Call this only after all earlier records have been
+   * copied into it. A partial copy could contain an old record but lack the newer record that
+   * supersedes it.
    */
   void complete() throws IOException {
     sync();

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of a base snapshot a replica already has, which is where the transfer resumes. The
- * handshake:
+ * Identifies a base snapshot, and says how many of its bytes a replica has already received. An
+ * interrupted full sync resumes from that position, with this handshake:
  *
  * <pre>
  * replica: REPLCONF capa resume-base
@@ -18,12 +18,13 @@ import org.jspecify.annotations.Nullable;
  * master:  $‹length − position› …                               or $EOF:‹mark› if it is compressed
  * </pre>
  *
- * <p>A master omits {@code +BASE} if it would be unable to send the same snapshot again.
+ * <p>A master omits {@code +BASE} if the transfer could not be resumed later, because it cannot
+ * send the same snapshot a second time.
  *
- * @param position how many bytes of the file the receiver has, before any compression
+ * @param position how many bytes of the uncompressed file the receiver has
  */
 public record BasePart(BaseIdentity base, long position) {
-  /** The name of the capability, and of the REPLCONF option. */
+  /** The word used in both {@code REPLCONF capa resume-base} and {@code REPLCONF resume-base}. */
   public static final String OPTION = "resume-base";
 
   private static final String ANNOUNCEMENT = "+BASE ";

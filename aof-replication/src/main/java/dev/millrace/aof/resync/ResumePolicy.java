@@ -8,19 +8,21 @@ import org.jspecify.annotations.Nullable;
  * the base snapshot. A pure function; may be called on any thread.
  */
 public final class ResumePolicy {
-  // Resuming may send up to twice the snapshot size, because a new snapshot must be both written
-  // and sent. The 64 MiB minimum covers write peaks on small datasets.
+  // Resume only if the bytes left to send are at most twice the size of a new snapshot. A new
+  // snapshot counts twice, because it must be both written and sent. Up to 64 MiB is always
+  // allowed, so that a small dataset can absorb a burst of writes.
   private static final int NEW_BASES_MAX = 2;
   private static final long ALWAYS_CHEAP_BYTES = 64L << 20;
 
   private ResumePolicy() {}
 
   /**
-   * Adds to a full sync decision whether the transfer resumes. If so, the rule becomes {@code
-   * BASE_RESUMED}; if not, the explanation gives the reason.
+   * Decides whether a full sync can resume the replica's interrupted transfer, and returns an
+   * updated copy of the decision. If it can, the copy has the rule {@code BASE_RESUMED}. Otherwise
+   * the copy's explanation says why not.
    *
-   * @param held this server's intact base at the requested offset, labelled with the requested ID;
-   *     null if there is none
+   * @param held this server's intact base at the offset that the replica asked for, or null if
+   *     there is none. The caller fills in the replication ID from the replica's request
    */
   public static ResyncDecision decide(
       ResyncDecision full, BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {

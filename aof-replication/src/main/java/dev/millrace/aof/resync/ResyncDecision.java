@@ -51,7 +51,10 @@ public record ResyncDecision(
     FIRST_SYNC,
     /** The replica's ID is neither the current ID nor an earlier one. */
     UNKNOWN_HISTORY,
-    /** The replica has an earlier ID and is past the offset up to which that ID is valid. */
+    /**
+     * The replica uses one of this server's earlier replication IDs, but has more bytes under that
+     * ID than this server has.
+     */
     DIVERGED,
     /** The replica is ahead of this server's stream. */
     AHEAD,

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  * @param history this server's replication IDs
  * @param end the stream's current end offset
  * @param backlog the backlog's range; null if there is no backlog
- * @param log the AOF's servable range; null if there is no AOF
- * @param logLimit the retention limit that bounds that range
+ * @param log the range that can be sent from the AOF; null if there is no AOF
+ * @param logLimit the retention limit that explains why older data is no longer in the AOF
  * @param snapshotBytes estimated size of a full sync; 0 if unknown
- * @param maxGapPercent maximum gap served from the AOF, as a percentage of the snapshot size; 0
- *     means unlimited
+ * @param maxGapPercent how many missed bytes may be sent from the AOF, as a percentage of the
+ *     snapshot size; 0 means unlimited
  */
 public record ResyncSources(
     ReplicationHistory history,

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * A reservation that keeps a base snapshot, and the AOF after it, until a replica has loaded that
  * snapshot.
  *
- * @param holder identifies the replica, even across restarts
- * @param stream reserves the AOF from the snapshot's offset on. When this {@link Claim} expires,
- *     the snapshot is released too
+ * @param holder a number that identifies the replica, even across restarts
+ * @param stream the {@link Claim} on the AOF from the snapshot's offset on. When that claim
+ *     expires, the snapshot is released too
  */
 public record BaseClaim(int holder, Claim stream) {
   private static final Pattern MARKER = Pattern.compile("claim-(\\d{1,18})-([0-9a-f]{8})");

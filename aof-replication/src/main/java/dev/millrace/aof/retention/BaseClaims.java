@@ -45,8 +45,8 @@ public final class BaseClaims {
   }
 
   /**
-   * Restores the reservations from the marker files. They apply until the next call to {@link
-   * #set}.
+   * Restores the reservations that the previous server process saved in marker files. The next call
+   * to {@link #set} replaces these reservations.
    */
   public void restore() throws IOException {
     claims = markedIn(store);

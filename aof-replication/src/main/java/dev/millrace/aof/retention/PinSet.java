@@ -45,7 +45,10 @@ public final class PinSet {
         .anyMatch(pin -> pin.holder() == Pin.Holder.SERVER && pin.offset() < end);
   }
 
-  /** Revokes the pins before {@code end}. The caller has checked that only readers hold them. */
+  /**
+   * Revokes every pin whose offset is below {@code end}. The caller must have checked that all of
+   * those pins belong to readers, and none to the server itself.
+   */
   public void revokeBefore(long end, RetentionLimit limit) {
     for (Pin pin : all()) {
       if (pin.offset() < end) {

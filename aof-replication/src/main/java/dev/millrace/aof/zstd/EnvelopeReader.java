@@ -86,8 +86,9 @@ public final class EnvelopeReader implements ReadableByteChannel {
     }
     into.put(head.array(), head.position(), count);
     head.position(head.position() + count);
-    // Read more only for an RDB, where data always follows and the loader expects full buffers. On
-    // a replication stream, another read could block.
+    // So far we have returned only the few bytes that were read to detect the format. For an RDB,
+    // read on: more data always follows, and the loader expects full buffers. For a replication
+    // stream, return now, because another read could block.
     boolean readsOn = expected == Envelope.RDB && into.hasRemaining();
     return readsOn ? count + Math.max(0, source.read(into)) : count;
   }

@@ -29,7 +29,7 @@ record FrameHeader(int bytes, long windowBytes, boolean declaresSize, boolean ha
     }
     int start = input.position();
     int descriptor = input.get(start + Integer.BYTES) & 0xff;
-    // Without a window field, the window is the content's size.
+    // The window size field is optional. If it is absent, the window size equals the content size.
     boolean hasWindow = (descriptor & 0x20) == 0;
     int dictionaryBytes = (1 << (descriptor & 3)) / 2;
     int sizeBytes = descriptor >>> 6 == 0 && hasWindow ? 0 : 1 << (descriptor >>> 6);

@@ -7,7 +7,8 @@ import java.util.Arrays;
 
 /**
  * The index of frame positions in zstd's seekable format ({@code contrib/seekable_format} of
- * facebook/zstd). Numbers are little-endian and have 4 bytes. "Plain" means uncompressed.
+ * facebook/zstd). Numbers are little-endian and have 4 bytes. "Plain" means uncompressed, and
+ * "stored" means compressed.
  *
  * <pre>
  *   data frames   each has a checksum and {@link #FRAME_BYTES} plain bytes; the last may have fewer
@@ -16,9 +17,9 @@ import java.util.Arrays;
  *                 number of entries | one byte of flags, 0 | 0x8F92EAB1
  * </pre>
  *
- * <p>The metadata and the seek table are skippable frames, so {@code zstd -d} returns the plain
- * bytes. The table has no checksum. Because frames have a fixed plain size, a corrupt entry cannot
- * shift plain offsets.
+ * <p>The metadata and the seek table are skippable frames, so {@code zstd -d} ignores them and
+ * outputs only the data. The table has no checksum. A corrupt entry still cannot shift the
+ * uncompressed offsets, because those are computed from the fixed frame size.
  *
  * <p>Immutable. Reading the table does not need the native library.
  */
@@ -43,7 +44,7 @@ public final class SeekTable {
   // The start position of each data frame, followed by the end position of the last frame.
   private final long[] positions;
   private final long plainBytes;
-  // Includes the frame header; 0 if there is no metadata frame.
+  // The size of the metadata frame including its header, or 0 if there is no such frame.
   private final int metadataFrameBytes;
 
   private SeekTable(long[] positions, long plainBytes, int metadataFrameBytes) {
@@ -126,7 +127,8 @@ public final class SeekTable {
   }
 
   /**
-   * Reads the writer's metadata, which has no checksum; returns an empty array if there is none.
+   * Returns the content of the metadata frame, or an empty array if there is no such frame. No
+   * checksum protects this content.
    */
   public byte[] readMetadata(String name, ByteSource source) throws IOException {
     if (metadataFrameBytes == 0) {

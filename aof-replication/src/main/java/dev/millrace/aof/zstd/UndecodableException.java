@@ -16,7 +16,10 @@ public final class UndecodableException extends IOException {
     this.taintsEarlierBytes = taintsEarlierBytes;
   }
 
-  /** Whether a part of the corrupt frame was already returned, and may have been wrong. */
+  /**
+   * Whether the caller had already received a part of the frame when the corruption was detected.
+   * Those bytes may be wrong.
+   */
   public boolean taintsEarlierBytes() {
     return taintsEarlierBytes;
   }

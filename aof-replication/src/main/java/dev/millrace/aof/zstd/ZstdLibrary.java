@@ -62,8 +62,9 @@ public final class ZstdLibrary {
       memory.close();
       throw e;
     }
-    // Keep the descriptor open so that its number is not reused. Loaders identify a library by its
-    // path, here /proc/self/fd/N.
+    // Leave the in-memory file open, so that its descriptor number N is never reused. Loaded
+    // libraries are identified by their path, so another library at /proc/self/fd/N would be
+    // mistaken for this one.
     Native.assumeLoaded();
   }
 }

@@ -5,10 +5,12 @@ import dev.millrace.engine.memory.SlabAllocator;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Starts {@link Compaction} passes when slabs are fragmented, and limits them to a share of the
- * executor's time. A time budget accrues continuously and is spent after each executor loop
- * iteration. A short iteration is therefore followed by only a little defragmentation, so latency
- * grows by a percentage instead of a fixed pause.
+ * Starts defragmentation passes ({@link Compaction}) when slabs are fragmented, and limits them to
+ * a share of the executor's time.
+ *
+ * <p>Defragmentation runs after each iteration of the executor's loop, for a time proportional to
+ * the time elapsed since its last run. A short iteration is thus followed by only a little
+ * defragmentation. Client latency therefore grows by a percentage, not by a fixed pause.
  *
  * <p>Owned by: executor thread.
  */
@@ -83,8 +85,9 @@ public final class ActiveDefrag {
     checkedReservedBytes = memory.reservedBytes();
     peakUsedBytes = Math.max(peakUsedBytes, memory.usedBytes());
     if (policy.enabled() && memory.usedBytes() < peakUsedBytes / 2) {
-      // Memory usage has halved, so release the memory prefaulted for hash tables. The end of a
-      // pass normally does this, but no pass runs after a flush.
+      // Memory usage has fallen below half of its peak, so release the memory that was prefaulted
+      // for growing hash tables. This normally happens at the end of a defragmentation pass, but
+      // FLUSHDB and FLUSHALL do not trigger a pass.
       peakUsedBytes = memory.usedBytes();
       memory.releasePrepared();
     }

@@ -68,8 +68,8 @@ final class ActiveExpiry {
   }
 
   /**
-   * Deletes expired keys and then expired hash fields, each for about the given time. Either phase
-   * gets only half of that time while the other phase is behind.
+   * Deletes expired keys and then expired hash fields, each for about the given time. If the fields
+   * ran out of time in their last run, the keys get only half of the time, and vice versa.
    *
    * @return the number of keys deleted
    */

@@ -4,15 +4,16 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Relocation;
 
 /**
- * An incremental defragmentation pass that offers every block of the keyspace to a {@link
- * BlockMover}: tables, entries and the external memory of values.
+ * An incremental defragmentation pass. It passes every memory block of the keyspace to a {@link
+ * BlockMover}: the tables, the entries, and the memory that values own outside their entries.
  *
- * <p>Steps are interleaved with commands. A step changes only addresses, which clients and
- * snapshots cannot observe. Blocks missed because of commands are left to the next pass.
+ * <p>Commands run between the steps. A step changes only addresses, which clients and snapshots
+ * cannot observe. If a command causes the pass to miss a block, the next pass handles that block.
  *
- * <p>Between steps, the pass keeps its cursors and the addresses of one bucket's unfinished
- * entries. A command may free such an entry, so each address is looked up in its table before use,
- * as in {@link Eviction}. Decision 0029 lists all other code that holds addresses.
+ * <p>Between steps, the pass keeps its cursors. It also keeps the addresses of the current bucket's
+ * entries whose values are not defragmented yet. A command may free such an entry, so each address
+ * is looked up in its table before use, as in {@link Eviction}. Decision 0029 lists all other code
+ * that holds addresses.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,8 +27,8 @@ public final class Compaction {
   private final CompactionCursor inValue = new CompactionCursor();
 
   /**
-   * Queue of the values still to defragment. Each takes three longs: the entry's address, the key's
-   * hash, and 1 if the entry itself was moved.
+   * The entries whose values still have to be defragmented. Each is queued as three longs: its
+   * address, its key's hash, and a flag that is 1 if this pass has moved the entry itself.
    */
   private final LongQueue waiting = new LongQueue();
 

@@ -45,8 +45,8 @@ public final class CompactionCursor {
   }
 
   /**
-   * For a Redis Stream: moves to the start of the given {@link #part} of a consumer group or
-   * consumer.
+   * Selects a consumer group and a consumer of a Redis Stream, and moves to the start of one of
+   * their internal structures ({@link #part}).
    */
   public void begin(int newPart, long groupRank, long consumerRank) {
     part = newPart;

@@ -110,9 +110,9 @@ public final class Database {
   }
 
   /**
-   * Prefetch stage 3, for looking up a field or member: returns the address of the collection's
-   * dict state (see {@link ValueType#membersDict}), or 0 if there is no dict. Matches the key by
-   * hash only.
+   * Prefetch stage 3, for commands that look up a field or member of a collection. Returns the
+   * address of the state block of the collection's dict ({@link ValueType#membersDict}), or 0 if
+   * there is no dict. Only the key's hash is compared, so the result may belong to another key.
    */
   public long membersDict(long hash) {
     long entry = tables.likely(hash);
@@ -305,7 +305,8 @@ public final class Database {
     long old = occupant(keyAddress, keyLength, hash);
     long expireAt = expireAtMillis;
     if (expireAt == KEEP_EXPIRY) {
-      // A replica keeps expired keys until the master deletes them; do not inherit their expiry.
+      // Keep the old expiry only if it has not passed. The old entry can be an expired one, because
+      // a replica keeps expired keys until the master deletes them.
       expireAt = old == 0 || keyspace.isPast(old) ? NO_EXPIRY : Entry.expireAt(old);
     } else if (expireAt < KEEP_EXPIRY) {
       expireAt = 0;
@@ -442,9 +443,8 @@ public final class Database {
   }
 
   /**
-   * Creates an entry that has no key and is in no table. Such an entry wraps data removed from a
-   * value, so that the data can be freed lazily. The caller writes the inline value and then calls
-   * {@link #release}.
+   * Creates an entry that has no key and is in no table. Use it to free a large piece of a value
+   * lazily: write the removed piece as this entry's inline value, and then call {@link #release}.
    */
   public long createDetached(int type, int encoding, int inlineBytes) {
     return store.create(0, 0, type, encoding, true, 0, inlineBytes, 0, NO_EXPIRY);
@@ -458,8 +458,8 @@ public final class Database {
   /**
    * FLUSHDB: empties the database immediately and frees the memory incrementally.
    *
-   * @param lazily false to spend {@link #FLUSH_NANOS} on freeing before returning, which is enough
-   *     for a small database
+   * @param lazily if false, this call already frees memory for up to {@link #FLUSH_NANOS}, which is
+   *     enough to free a small database completely
    * @return the number of keys removed
    */
   public long flush(boolean lazily) {

@@ -25,8 +25,8 @@ public record DefragPolicy(
   /** A policy that disables defragmentation. */
   public static final DefragPolicy OFF = new DefragPolicy(false, 1, 0, 0, 1, 1, 1, 0);
 
-  // When fragmentation pushes memory above maxmemory, the CPU share ramps up as the excess grows
-  // from 5 % to 20 % of maxmemory.
+  // Defragmentation gets extra CPU time when fragmentation pushes memory usage above maxmemory. The
+  // increase starts at 5 % above maxmemory, and reaches its maximum at 20 % above.
   private static final int EXCESS_LOWER = 5;
   private static final int EXCESS_UPPER = 20;
 
@@ -39,10 +39,10 @@ public record DefragPolicy(
   }
 
   /**
-   * Returns the percentage of executor time to spend on defragmentation. The result exceeds {@code
-   * cycleMax} only while fragmentation pushes the process above {@code maxmemory}. Clients can
-   * fragment memory faster than {@code cycleMax} can repair, and slower commands are better than an
-   * OOM kill.
+   * Returns the percentage of executor time to spend on defragmentation. The result is normally at
+   * most {@code cycleMax}, but clients can fragment memory too fast for that limit. If
+   * fragmentation pushes the process above {@code maxmemory}, the result may therefore be higher:
+   * slower commands are better than an OOM kill.
    */
   int effortPercent(long wasteBytes, long usedBytes, long reservedBytes) {
     double waste = percent(wasteBytes, usedBytes);

@@ -226,8 +226,9 @@ public final class Entry {
   }
 
   /**
-   * Writes the fields before the key: header, expiry and key length. If the key has to move, move
-   * it first, because the expiry may overwrite the key's old position.
+   * Writes the fields that precede the key: header, expiry and key length. Adding an expiry to an
+   * existing entry shifts the key. The caller must move the key before this call, or the expiry
+   * would overwrite it.
    */
   static void putPrefix(
       long entry,

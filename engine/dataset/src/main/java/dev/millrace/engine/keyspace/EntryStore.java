@@ -40,7 +40,10 @@ final class EntryStore {
     return type;
   }
 
-  /** Allocates an entry with an uninitialized inline value and capacity for {@code inlineRoom}. */
+  /**
+   * Allocates an entry and leaves its inline value uninitialized. The inline value can later grow
+   * in place to {@code inlineRoom} bytes.
+   */
   long create(
       long keyAddress,
       int keyLength,
@@ -142,7 +145,10 @@ final class EntryStore {
     return true;
   }
 
-  /** Returns a copy with a resized inline value, which takes over any external memory. */
+  /**
+   * Returns a copy of the entry with a resized inline value. The copy takes over any memory that
+   * the value owns outside the entry.
+   */
   long resized(long entry, int inlineBytes) {
     long copy =
         create(

@@ -8,13 +8,15 @@ import dev.millrace.engine.struct.Walk;
 import java.util.random.RandomGenerator;
 
 /**
- * The tables of one database, which SWAPDB exchanges: the main table of all entries, and an expiry
- * table of exactly those that {@link Entry#hasExpiry have an expiry}. Snapshots use only the main
- * table. Another table tracks expiries set by a replica's local clients, because the master will
- * not delete those keys.
+ * The hash tables of one database. SWAPDB exchanges these objects.
  *
- * <p>In cluster mode {@link SlotTables} partitions the entries by slot. Otherwise no subclass is
- * loaded, so the JIT compiler can inline these methods.
+ * <p>The main table holds all entries, and is the only one that snapshots read. The expiry table
+ * holds exactly the entries that {@link Entry#hasExpiry have an expiry}. On a replica, another
+ * table holds the keys whose expiry was set by a local client. The replica must expire those keys
+ * itself, because the master will not.
+ *
+ * <p>In cluster mode, the subclass {@link SlotTables} partitions the entries by hash slot. Outside
+ * cluster mode that subclass is never loaded, so the JIT compiler can inline these methods.
  *
  * <p>Owned by: executor thread.
  */
@@ -45,7 +47,8 @@ class EntryTables implements AutoCloseable {
 
   /** The entry of a key, or 0. */
   long find(long keyAddress, int keyLength, long hash) {
-    // Fast path: the fingerprint match is nearly always right; check it without a virtual call.
+    // Fast path: an entry with a matching hash fingerprint nearly always has the wanted key.
+    // Compare that key directly, which avoids the virtual call in Dict.find().
     long likely = entries.likely(hash);
     return likely != 0 && EntryKeys.isKeyOf(likely, keyAddress, keyLength)
         ? likely

@@ -37,11 +37,12 @@ public final class ExpiryTurns {
   }
 
   /**
-   * Continues active expiry if it is behind and enough time budget has accrued. Called after each
-   * executor loop iteration.
+   * Deletes more expired keys if the last run left some behind. Called after each executor loop
+   * iteration. Under load, does nothing until expiry's share of the elapsed time is enough for a
+   * run.
    *
    * @param busy whether there were client requests since the last call
-   * @return whether active expiry is still behind
+   * @return whether expired keys or fields are still left over
    */
   public boolean goOn(boolean busy) {
     if (!expiry.isBehind()) {

@@ -13,13 +13,17 @@ public enum JsonDialect {
    */
   UNKNOWN,
   /**
-   * Like {@link #REDIS}, except that FPHA and JSON.MSET behave as in Millrace 0.2.0, which
-   * propagated both.
+   * Millrace's own dialect. It equals {@link #REDIS}, except that JSON.MSET and the FPHA option of
+   * JSON.SET behave as in Millrace 0.2.0. That release wrote both to the replication stream, and
+   * later releases never do.
    */
   MILLRACE,
   /** RedisJSON 8.6 and later. Also used for commands from this server's own clients. */
   REDIS,
-  /** RedisJSON 8.0 to 8.4: as {@link #REDIS}, but with the path escapes of {@link #REDIS_STACK}. */
+  /**
+   * RedisJSON 8.0 to 8.4. It equals {@link #REDIS}, except that escape sequences in JSON paths are
+   * read as in {@link #REDIS_STACK}.
+   */
   REDIS_8_0,
   /** RedisJSON 2. */
   REDIS_STACK,
@@ -32,8 +36,8 @@ public enum JsonDialect {
   public static final String DIRECTIVE = "json-source-dialect";
 
   /**
-   * The RDB aux field that names the dialect of the commands that follow the RDB. The default is
-   * {@link #MILLRACE}.
+   * The name of an RDB aux field. The field gives the dialect of the commands that follow the RDB.
+   * If it is absent, the dialect is {@link #MILLRACE}.
    */
   public static final String AUX = "millrace-json-dialect";
 

@@ -43,7 +43,8 @@ public final class KeyIteration {
       if (keyspace.expiryMode() == ExpiryMode.DELETE) {
         database.expiry().expireNow(entry);
       } else if (tables.expiring().size() == tables.size() && tries == ALL_VOLATILE_TRIES) {
-        // All keys may be expired and awaiting the master's DEL. Like Redis, return an expired key.
+        // Every key has a TTL, and all of them may have expired while a replica waits for the
+        // master's DELs. Stop searching and return an expired key, as Redis does.
         return entry;
       }
     }

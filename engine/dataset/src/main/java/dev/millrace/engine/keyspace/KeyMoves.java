@@ -28,8 +28,8 @@ public final class KeyMoves {
    */
   public long rename(
       long entry, long hash, Database to, long newKeyAddress, int newKeyLength, long newHash) {
-    // Notify the snapshot before copying the entry, because the snapshot may store its progress
-    // inside the value.
+    // Notify a running snapshot before copying the entry. The snapshot may respond by storing its
+    // progress inside the value, and the copy must include that change.
     from.tables().aboutToChange(hash);
     long renamed = store.copyUnder(entry, newKeyAddress, newKeyLength, Entry.access(entry));
     from.tables().unlink(entry, hash);

@@ -259,8 +259,8 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * Tells the allocator at which {@link #usedBytes} eviction starts. Optional allocations, such as
-   * hash table growth, try to stay below that level.
+   * Sets the memory usage ({@link #usedBytes}) above which keys are evicted. Optional allocations,
+   * such as a larger hash table, try to stay below that level.
    */
   public void room(long bytes) {
     memory.room(bytes);
@@ -464,12 +464,12 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * Swaps entries and memory with another keyspace in constant time. Afterwards {@code other} can
-   * only be discarded with {@link SlabAllocator#abandon}. Call {@link Watches#flushingAll} before
-   * and after. Each keyspace must be the sole user of its allocator.
+   * Swaps entries and memory with another keyspace in constant time. Each keyspace must be the sole
+   * user of its allocator. Call {@link Watches#flushingAll} both before and after the swap. The
+   * swap leaves {@code other} unusable; free its memory with {@link SlabAllocator#abandon}.
    *
-   * @param other a keyspace with the same configuration that was never snapshotted. Its thread must
-   *     have called {@link SlabAllocator#handOver}
+   * @param other a keyspace with the same configuration that was never snapshotted. The thread that
+   *     filled it must have called {@link SlabAllocator#handOver}
    */
   public void exchange(Keyspace other) {
     if (walk != null

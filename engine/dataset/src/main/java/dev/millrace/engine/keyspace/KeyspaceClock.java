@@ -10,7 +10,10 @@ public interface KeyspaceClock {
   /** Unix time in milliseconds, as of the command being executed. */
   long millis();
 
-  /** By how much {@link #millis} is behind the server's clock. */
+  /**
+   * Returns the server's wall clock time minus {@link #millis}. This is normally 0, but with
+   * synchronous replication the clock used for expiry can run behind.
+   */
   default long lagMillis() {
     return 0;
   }

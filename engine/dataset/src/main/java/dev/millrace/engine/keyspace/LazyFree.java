@@ -22,7 +22,10 @@ public final class LazyFree {
 
   private static final int BUCKETS_PER_STEP = 8;
 
-  /** Data that was removed from a value and must be freed, while the value itself still exists. */
+  /**
+   * A removed piece of a value that still has to be freed, such as a deleted consumer group of a
+   * Redis Stream. The rest of the value lives on.
+   */
   @FunctionalInterface
   public interface Remains {
     /**

@@ -123,7 +123,8 @@ public final class SkippedData {
     for (Kind kind : Kind.values()) {
       if (kind.label().equals(words.getFirst())) {
         Tally tally = tally(kind, words.get(1));
-        // Use the maximum, because DEBUG RELOAD restores counts that are already present.
+        // Take the maximum instead of adding. DEBUG RELOAD loads an RDB whose counts are already in
+        // memory, so adding would double them.
         tally.count = Math.max(tally.count, Long.parseLong(words.get(2)));
         if (tally.examples.isEmpty()) {
           tally.examples.addAll(words.subList(3, words.size()));
@@ -180,7 +181,8 @@ public final class SkippedData {
 
   private void logGrownBy(int factor) {
     tallies.forEach((category, tally) -> {
-      // Unexpected failed writes are logged elsewhere, with their error.
+      // Do not log failed writes here. The unexpected ones are logged elsewhere, together with
+      // their error message.
       if (category.kind() != Kind.FAILED_WRITES
           && tally.count > tally.logged
           && tally.count >= tally.logged * factor) {

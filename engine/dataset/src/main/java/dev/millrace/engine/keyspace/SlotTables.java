@@ -69,8 +69,9 @@ final class SlotTables extends EntryTables {
   }
 
   /**
-   * Creates empty tables. Returns the supertype so that the bytecode verifier does not load this
-   * class for the caller; it must stay unloaded outside cluster mode.
+   * Creates empty tables. This class must stay unloaded outside cluster mode (see {@link
+   * EntryTables}). The return type is therefore the superclass; otherwise the JVM would load this
+   * class just to verify the caller's bytecode.
    */
   static EntryTables create(EntryStore store, EntryKeys keys) {
     return new SlotTables(store, keys);
@@ -100,8 +101,8 @@ final class SlotTables extends EntryTables {
     if (table != 0) {
       return PackedTable.find(table, keys, keyAddress, keyLength, hash);
     }
-    // Do not load this slot into the shared Dict, because the caller may be scanning another slot
-    // with it.
+    // Search the stored state directly. Loading it would rebind the Dict object that all hash slots
+    // share, and the caller may be using that object to scan another slot.
     long state = stateOf(hash);
     return Dict.isStored(state) ? Dict.findStored(state, keys, keyAddress, keyLength, hash) : 0;
   }
@@ -248,8 +249,8 @@ final class SlotTables extends EntryTables {
   }
 
   /**
-   * Returns a random entry, skipping keys copied from another master. May return 0 if most keys are
-   * such copies.
+   * Returns a random entry. Skips keys that are only copies of another cluster master's keys. The
+   * number of tries is limited, so the result may be 0 if most keys are such copies.
    */
   @Override
   long sample(boolean expiringOnly, RandomGenerator random) {
@@ -271,8 +272,8 @@ final class SlotTables extends EntryTables {
   }
 
   /**
-   * Presizes each slot's dict for the average key count over all slots. That is a low estimate, but
-   * the real distribution is unknown.
+   * Presizes each hash slot's dict as if the keys were spread evenly over all 16,384 slots. That is
+   * too small if this node has only some of the slots, but the real distribution is unknown.
    */
   @Override
   void reserve(long all, long withExpiry) {
@@ -311,8 +312,8 @@ final class SlotTables extends EntryTables {
         return next << SlotHashing.SLOT_BITS | slot;
       }
     }
-    // Finally defragment the unused main table, because even its single empty bucket would keep a
-    // slab in use.
+    // After the last hash slot, defragment the inherited main table. It is always empty in cluster
+    // mode, but its single bucket could still keep a slab from being freed.
     return slot + 1 < SlotHashing.SLOTS ? slot + 1 : super.compactEntries(0, mover, relocation);
   }
 

@@ -70,8 +70,8 @@ public final class Slots {
    * @return the next cursor, 0 at the end
    */
   public long scan(int slot, long cursor, EntryVisitor visitor) {
-    // Reuse the database scan. A cursor's low bits are the hash slot, so a cursor equal to the slot
-    // number starts at that slot.
+    // Run the database-wide scan, and stop when it leaves this hash slot. The low bits of its
+    // cursor are the slot number, so passing the slot number as the cursor starts the scan there.
     long next = database.iteration().scan(cursor == 0 ? slot : cursor, visitor);
     return (next & SlotHashing.SLOTS - 1) == slot ? next : 0;
   }

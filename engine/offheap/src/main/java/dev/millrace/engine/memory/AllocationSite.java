@@ -22,7 +22,8 @@ record AllocationSite(String text) {
   private static final int SKIPPED_DEPTH = 6;
 
   /**
-   * Fetches the needed frames in a single batch; a slightly larger estimate halves the walk time.
+   * The depth estimate is slightly larger than needed, so that the walker fetches all stack frames
+   * in a single batch. That halves the time of a walk.
    */
   private static final StackWalker WALKER =
       StackWalker.getInstance(Set.of(), DEPTH + SKIPPED_DEPTH);

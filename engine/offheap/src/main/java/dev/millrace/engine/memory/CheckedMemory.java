@@ -45,8 +45,9 @@ final class CheckedMemory {
   }
 
   /**
-   * Whether the range was registered by {@link Memory#adopt}. Such a range can overlap a stale
-   * {@link Shadow}, because malloc may reuse addresses that a simulated crash has unmapped.
+   * Whether the range is external memory that was registered by {@link Memory#adopt}. Such memory
+   * is valid even if an old {@link Shadow} still covers its address. That happens when a simulated
+   * crash unmaps memory and malloc then reuses the addresses.
    */
   private static boolean isAdopted(long address, long bytes) {
     Map.Entry<Long, Shadow> adopted = ADOPTED.floorEntry(address);

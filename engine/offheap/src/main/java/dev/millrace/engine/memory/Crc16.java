@@ -38,7 +38,8 @@ final class Crc16 {
     if (length == 0) {
       return 0;
     }
-    // Leading zeros do not affect the CRC, so process the partial word first, zero-padded.
+    // If the length is not a multiple of 8, process the surplus bytes first, padded with leading
+    // zeros to a full word. Leading zeros do not change this CRC.
     long wholeWords = length - 1 & -Long.BYTES;
     long end = address + length;
     int crc = ofWord(beginning(address, length, (int) (length - wholeWords)));

@@ -4,10 +4,13 @@ import static dev.millrace.engine.memory.Memory.rawLong;
 import static dev.millrace.engine.memory.Memory.rawPutLong;
 
 /**
- * Allocations too large for a slab. Blocks up to 8 MiB may be numerous, so each uses a slot
- * ("place") in {@link SharedRegions}. Larger blocks, and tables of at least one huge page, get a
- * dedicated mapping that grows by mremap instead of copying. Freed memory returns to the OS, except
- * for one cached slot of each of the smaller sizes.
+ * Allocates the blocks that are too large for a slab. There may be too many blocks of up to 8 MiB
+ * to give each its own mapping, so each gets a slot ("place") in {@link SharedRegions}. A larger
+ * block gets its own mapping, which grows by mremap instead of copying. So does a hash table of at
+ * least one huge page.
+ *
+ * <p>Freed memory returns to the OS, except that each of the smaller slot sizes keeps one slot for
+ * reuse. Each block has this header, shown with byte offsets:
  *
  * <pre>
  * slot (256 KiB-aligned) or mapping (2 MiB-aligned, with huge pages)
@@ -15,8 +18,8 @@ import static dev.millrace.engine.memory.Memory.rawPutLong;
  *  24 long slot size, 0 for a mapping    64 the block
  * </pre>
  *
- * A large block is recognized by its address: 64 bytes past a multiple of {@link
- * SlabHeap#SLAB_BYTES}, where no slab block begins.
+ * A large block is recognized by its address, which is 64 bytes past a multiple of {@link
+ * SlabHeap#SLAB_BYTES}. No slab block begins at such an address.
  *
  * <p>Owned by: the thread of its allocator.
  */

@@ -21,7 +21,10 @@ public final class Loan {
     return block;
   }
 
-  /** Signals that a borrower has finished reading. Call exactly once per lend. */
+  /**
+   * Signals that a thread has finished reading the block. Call this exactly once for each time that
+   * {@link SlabAllocator#lend} returned this loan.
+   */
   public void giveBack() {
     int left = borrowers.decrementAndGet();
     assert left >= 0 : "given back more often than lent";

@@ -21,7 +21,10 @@ final class Loans {
   private final LongConsumer free;
   private final Runnable unmap;
 
-  /** Loans of live blocks, and returned loans available for reuse. */
+  /**
+   * The loans of blocks that have not been freed. A returned loan stays in this list, so that its
+   * object can be reused.
+   */
   private final List<Loan> current = new ArrayList<>();
 
   /** Loans of blocks that the owner has already freed. */
@@ -33,15 +36,19 @@ final class Loans {
   /**
    * Creates an empty set of loans.
    *
-   * @param free frees a block; called on the owner's thread
-   * @param unmap unmaps the remaining memory; called on the last holder's thread
+   * @param free frees a block; called on the allocator's thread
+   * @param unmap unmaps the remaining memory once the allocator is closed and every loan is
+   *     returned; called by whichever thread finishes last
    */
   Loans(LongConsumer free, Runnable unmap) {
     this.free = free;
     this.unmap = unmap;
   }
 
-  /** Lends a block, which may already be lent; returns null if the loan limit is reached. */
+  /**
+   * Lends a block to one more reader. Several readers may borrow the same block. Returns null if
+   * too many blocks are lent already.
+   */
   @Nullable Loan lend(long block) {
     Loan loan = loanOf(block);
     if (loan == null) {

@@ -32,7 +32,10 @@ public final class Memory {
   private static final boolean SWAPPED = ByteOrder.nativeOrder() != ByteOrder.LITTLE_ENDIAN;
   private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
-  /** Above this size, a fill is worth the cost of allocating a MemorySegment slice. */
+  /**
+   * Ranges larger than this are filled through a MemorySegment slice. For smaller ranges,
+   * allocating the slice costs more than it saves.
+   */
   private static final long SLICE_FILLED_BYTES = 64 * 1024;
 
   private static final long HASH_SEED = hashSeed();

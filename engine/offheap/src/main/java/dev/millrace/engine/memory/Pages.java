@@ -95,8 +95,9 @@ public final class Pages {
     long rounded = roundUp(bytes);
     long result = MUNMAP.call(address, rounded);
     if (result == NO_MEMORY) {
-      // munmap would have to split the mapping, and the kernel's limit on mappings is reached.
-      // Release the memory and leak only the address space.
+      // munmap failed because it would split a mapping in two, and the process already has as many
+      // mappings as the kernel allows. Release the physical memory instead, and leave the addresses
+      // mapped.
       discard(address, rounded);
       return;
     }

@@ -8,9 +8,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Huge-page mappings that a background thread maps and prefaults. The kernel zeroes a page on first
- * touch, which takes about 0.25 ms for a huge page, or 5 ms if a hypervisor must back it first.
- * That would stall the executor (law L6), especially for a new hash table of many pages.
+ * Prepares huge-page mappings in advance: a background thread maps them and touches each page
+ * (prefaulting).
+ *
+ * <p>The kernel zeroes a page on first touch. That takes about 0.25 ms for a huge page, or 5 ms if
+ * a hypervisor must first provide the memory. The executor must not stall that long (law L6), and a
+ * new hash table may have many such pages.
  *
  * <p>At most {@link #KEPT} unused mappings are kept; a new one evicts an older one.
  *
@@ -77,15 +80,16 @@ final class PreparedPages {
       try {
         touch(map(bytes), 0);
       } catch (OutOfMemoryError e) {
-        // The allocator will retry the mmap itself and report the failure.
+        // Ignore the failure here. When the allocator needs the memory, it calls mmap itself and
+        // reports any error.
         state.set(CANCELLED);
       }
     }
 
     private void touch(long address, long from) {
       long to = Math.min(bytes, from + TURN_BYTES);
-      // Write to each page, because prefaulting with madvise would block the allocator's mmap
-      // calls.
+      // Fault the pages in by writing to each one. madvise could do that too, but would block the
+      // allocator's mmap calls while it runs.
       for (long at = from; at < to && state.get() == UNDERWAY; at += Pages.PAGE_BYTES) {
         Memory.rawPutLong(address + at, 0);
       }
@@ -140,8 +144,9 @@ final class PreparedPages {
       Mapping mapping = kept[i];
       if (mapping != null && mapping.bytes == bytes) {
         if (bytes == Pages.HUGE_PAGE_BYTES && !mapping.isDone()) {
-          // Leave the unfinished mapping for the next request. Cancelling would waste the kernel's
-          // work of zeroing the page.
+          // The background thread is still prefaulting this huge page, so map another one. Keep the
+          // unfinished page for the next request, so that the kernel's work of zeroing it is not
+          // wasted.
           return map(bytes);
         }
         kept[i] = null;
@@ -176,7 +181,8 @@ final class PreparedPages {
       }
     }
     if (used) {
-      // Wait twice: a running task may queue its continuation behind the first wait.
+      // Wait twice for the background thread. A task that is running now may queue a follow-up
+      // task, which only the second wait covers.
       awaitTurn();
       awaitTurn();
     }

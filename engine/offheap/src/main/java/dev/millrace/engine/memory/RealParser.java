@@ -24,7 +24,10 @@ public final class RealParser {
   private static final int MANTISSA_BITS = 52;
   private static final int INFINITE = 0x7FF;
 
-  /** Fixed-point precision: 5^{@link #POWER_MIN} needs 795 leading zero bits plus 128 more. */
+  /**
+   * The number of fraction bits used to compute the negative powers of five. The smallest, 5^{@link
+   * #POWER_MIN}, needs 795 bits for its leading zeros and 128 significant bits.
+   */
   private static final int INVERSE_BITS = 1024;
 
   /** Lookup table of the highest 128 bits of each power of five, high word first. */
@@ -50,8 +53,8 @@ public final class RealParser {
     BigInteger inverse = BigInteger.ONE.shiftLeft(INVERSE_BITS);
     for (int q = -1; q >= POWER_MIN; q--) {
       inverse = inverse.divide(five);
-      // Round the table entry up for q >= -27. There the true product may be exact, and the
-      // computed product must not fall below it.
+      // Round 5^q up for q >= -27. In that range, the parsed digits times 5^q can be an exact
+      // binary number, and a rounded-down table entry would give a result just below it.
       put(table, q, inverse, q >= -27 ? 1 : 0);
     }
     return table;
@@ -237,7 +240,8 @@ public final class RealParser {
       }
       mantissa >>>= 1 - exponent;
       mantissa += mantissa & 1;
-      // A mantissa that rounds up to the lowest normal number carries into the exponent by itself.
+      // The number is subnormal. If rounding has raised it to the smallest normal number, the carry
+      // lands in the exponent field, so that case needs no special handling.
       return Double.longBitsToDouble(mantissa >>> 1);
     }
     if (Long.compareUnsigned(low, 1) <= 0
@@ -260,7 +264,10 @@ public final class RealParser {
     return Double.longBitsToDouble((long) exponent << MANTISSA_BITS | mantissa);
   }
 
-  /** Parses hex digits after "0x". Returns false if there are none, so the number is just "0". */
+  /**
+   * Parses the hex digits after "0x". Returns false if there are none; only the leading "0" then
+   * counts as the number.
+   */
   private boolean hexadecimal(long address, int from, int length) {
     int at = from + 2;
     boolean any = false;

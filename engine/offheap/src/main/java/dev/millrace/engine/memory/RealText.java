@@ -67,7 +67,8 @@ public final class RealText {
 
   /**
    * Formats a value with a fixed number of decimals, rounded half to even, like {@code
-   * printf("%.4f")}. Its magnitude must be below 2^63 / 10^decimals (unsigned: 2^64).
+   * printf("%.4f")}. The absolute value times 10^decimals must fit in a long: it must be below
+   * 2^63, or below 2^64 when read as unsigned.
    *
    * @param decimals up to 19
    * @param trimmed whether to omit trailing zeros and a trailing point
@@ -151,8 +152,9 @@ public final class RealText {
   }
 
   /**
-   * Returns the decimal exponent. The comparisons are exact, because each double literal rounds to
-   * slightly above its power of ten.
+   * Returns the decimal exponent, for example -2 for 0.05. Literals such as 1e-2 are not exact as
+   * doubles. The comparisons are still correct, because each literal is the first double above its
+   * power of ten.
    */
   private static int exponent(double size) {
     if (size >= 1) {

@@ -13,8 +13,9 @@ public final class Region implements AutoCloseable {
   private static final int LINE_BYTES = 64;
 
   /**
-   * Number of start offsets that {@link #staggered} cycles through. A prime, so that regions
-   * created in pairs or triples still use every offset.
+   * The number of start offsets that {@link #staggered} cycles through. It is prime, so that every
+   * second or every third region also cycles through all offsets. That matters when regions are
+   * created in pairs or triples.
    */
   private static final int OFFSETS = 53;
 
@@ -45,9 +46,9 @@ public final class Region implements AutoCloseable {
   }
 
   /**
-   * Creates a region that starts at a varying offset in its first page. Use this when there are
-   * many buffers and only their first bytes are used. Page-aligned buffers would compete for the
-   * same CPU cache sets.
+   * Creates a region that starts some way into its first page, at an offset that changes from call
+   * to call. Use this for many buffers of which mostly the first bytes are used. If all were
+   * page-aligned, those bytes would compete for the same CPU cache sets.
    */
   public static Region staggered(long bytes) {
     return new Region(bytes, LINE_BYTES * Math.floorMod(STAGGERED.getAndIncrement(), OFFSETS));

@@ -42,8 +42,8 @@ final class Shadow {
 
   /** Creates the metadata for a single live allocation. */
   static Shadow single(@Nullable Object owner, long address, long bytes) {
-    // With this huge block size, an access past the end is reported as OUT_OF_BOUNDS instead of
-    // WILD_ACCESS.
+    // Pretend that the block is huge, so that any address past its end is still attributed to it.
+    // An overrun is then reported as OUT_OF_BOUNDS instead of WILD_ACCESS.
     Shadow shadow = new Shadow(owner, address, 1L << 47, 1);
     shadow.allocate(address, bytes, AllocationSite.here());
     return shadow;

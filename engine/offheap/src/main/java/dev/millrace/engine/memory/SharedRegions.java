@@ -36,7 +36,10 @@ final class SharedRegions {
   private static final long REGION_BYTES = 64L << 20;
   private static final int KINDS = 6;
 
-  /** Number of slot sizes that cache a freed slot. Zeroing a larger slot would cause a stall. */
+  /**
+   * How many of the smallest slot sizes keep one freed slot for reuse. Larger slots are not kept,
+   * because zeroing one for reuse would take too long.
+   */
   private static final int KINDS_KEPT = 3;
 
   private static final int KIND = 0;
@@ -161,8 +164,8 @@ final class SharedRegions {
   }
 
   /**
-   * Unmaps every region, even with live blocks, unless the region has an outstanding {@link Loan}.
-   * No allocation may follow.
+   * Unmaps all regions, even if they contain live blocks. Skips a region only if another thread is
+   * still reading one of its blocks ({@link Loan}). Do not allocate after this call.
    */
   void unmapAllBut(Loans loans) {
     long region = all.first();

@@ -101,7 +101,9 @@ public final class ShortRealText {
   }
 
   /**
-   * Generates digits of the upper bound until the truncated value is inside the rounding interval.
+   * Generates the decimal digits. Every number in the double's rounding interval parses back to
+   * that double. This method takes leading digits from the interval's upper bound until they form a
+   * number inside the interval.
    *
    * @param toValue the distance from the upper bound to the value
    * @param point the number of fraction bits

@@ -135,8 +135,8 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Returns the block's usable size, which is at least the requested size. {@link Memory#CHECKED}
-   * mode allows access beyond the requested size only after this call.
+   * Returns the block's usable size, which may be larger than the requested size. Call this before
+   * using the extra bytes, or {@link Memory#CHECKED} mode reports the access as out of bounds.
    */
   public long usableBytes(long address) {
     if (Memory.CHECKED) {

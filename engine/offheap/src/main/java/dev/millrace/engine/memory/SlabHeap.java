@@ -25,17 +25,18 @@ import java.util.Arrays;
  *               40 int  the list that it is in while not full
  * </pre>
  *
- * A slab header is found by masking a block's address. Cache colouring by slab number keeps the
- * headers from competing for one CPU cache set. No slab block starts at offset 64, which
- * distinguishes them from {@link LargeBlocks}.
+ * A block's slab is found by masking the block's address. The slab header's position varies with
+ * the slab number (cache colouring), so that the headers do not compete for one CPU cache set. No
+ * block starts at offset 64 of a slab, because that offset identifies {@link LargeBlocks}.
  *
- * <p>An empty slab returns its memory unless it is the only non-full slab of its class, and an
- * empty chunk is unmapped unless it is the only non-full chunk. This avoids repeated mmap calls
- * when one block is alternately freed and allocated.
+ * <p>An empty slab returns its memory to the OS, but is kept if no other slab of its size class has
+ * free space. Likewise, an empty chunk is kept if no other chunk has a free slab. This avoids
+ * repeated mmap calls when one block is alternately freed and allocated.
  *
- * <p>A slab chosen by {@link #worthMoving} is <em>draining</em>: it moves to a second list and is
- * not allocated from while another slab has space. A draining slab is reused before a new one is
- * opened, so an interrupted compaction wastes no memory.
+ * <p>A slab that defragmentation is emptying is called <em>draining</em> (see {@link
+ * #worthMoving}), and is kept in a separate list. New blocks come from the other slabs first. When
+ * those are full, a draining slab is reused before a new one is opened, so an interrupted
+ * defragmentation wastes no memory.
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -66,7 +67,10 @@ final class SlabHeap {
   private static final int CHUNK_ALL_PREVIOUS = 24;
   private static final int CHUNK_ALL_NEXT = 32;
 
-  /** For each list, the header of the first non-full slab, or 0. */
+  /**
+   * The heads of the linked lists of slabs with free space; 0 for an empty list. Each size class
+   * has one list of normal slabs, and one of slabs that defragmentation is emptying.
+   */
   private final long[] withRoom = new long[DRAINING + SizeClass.COUNT];
 
   private final long[] usedBlocks = new long[SizeClass.COUNT];
@@ -151,10 +155,12 @@ final class SlabHeap {
   }
 
   /**
-   * Whether defragmentation should move this block: its slab is being emptied ("draining"), and
-   * another slab has space. Also marks a sparse slab as draining, but only if the other slabs can
-   * hold all blocks of the size class. One pass therefore empties every draining slab without
-   * needless moves.
+   * Whether defragmentation should move this block. It should if the block's slab is marked to be
+   * emptied ("draining") and another slab has space.
+   *
+   * <p>This method also does the marking. It marks a sparsely used slab only if the remaining slabs
+   * can hold all blocks of the size class. One pass can therefore empty every marked slab, and no
+   * block is moved in vain.
    */
   boolean worthMoving(long block) {
     long header = headerOf(block);
@@ -172,7 +178,8 @@ final class SlabHeap {
     long capacity = rawInt(header + CAPACITY);
     long spare =
         capacityBlocks[sizeClass] - drainingCapacityBlocks[sizeClass] - usedBlocks[sizeClass];
-    // Never pick the first non-full slab for emptying, because it receives the moved blocks.
+    // Never empty the slab at the head of the list. New blocks are allocated from that slab,
+    // including the ones that defragmentation moves.
     if (spare < capacity || header == withRoom[sizeClass]) {
       return false;
     }
@@ -184,7 +191,7 @@ final class SlabHeap {
     return rawInt(header + LIST) >= DRAINING;
   }
 
-  /** Makes a slab that was being emptied available for allocation again. */
+  /** Takes a slab that defragmentation was emptying, and uses it for new allocations again. */
   private long takeBack(int sizeClass) {
     long header = withRoom[DRAINING + sizeClass];
     leaveList(header, sizeClass);
@@ -317,9 +324,9 @@ final class SlabHeap {
   }
 
   /**
-   * Disables or enables huge pages for a chunk. A chunk with released slabs uses small pages until
-   * it is full again. Otherwise khugepaged would merge the pages and make the empty slabs resident
-   * again.
+   * Disables or enables huge pages for a chunk. They are disabled when a slab returns its memory to
+   * the OS, and enabled when all slabs are in use again. Otherwise the kernel's khugepaged thread
+   * would rebuild the huge page, and the empty slabs would occupy physical memory again.
    */
   private static void useSmallPages(long chunk, boolean small) {
     if (small == (rawInt(chunk + CHUNK_SMALL_PAGES) != 0)) {

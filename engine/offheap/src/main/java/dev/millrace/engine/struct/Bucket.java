@@ -5,7 +5,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * The layout of a {@link Dict}'s buckets, which take one cache line each.
+ * The layout of a {@link Dict}'s buckets, which take one cache line each. A bucket that overflows
+ * links to a child bucket, forming a chain.
  *
  * <pre>
  *   0        4         8        16                           64
@@ -15,9 +16,10 @@ import dev.millrace.engine.memory.SlabAllocator;
  *   chained = 1: slot 7 is the address of a child bucket instead
  * </pre>
  *
- * The version is used only in a chain's first bucket. Every bucket of a chain is full except the
- * last. The last holds at least two entries, because a single entry would fit in its parent's slot
- * 7. Removals during a scan may leave holes, which the scan closes afterwards.
+ * The version tells whether the running snapshot has already emitted the chain, and is used only in
+ * the first bucket. Every bucket of a chain is full except the last. A child bucket holds at least
+ * two entries, because a single entry could take the place of the link in its parent. Removals
+ * during a scan may leave holes, which the scan closes afterwards.
  */
 final class Bucket {
   static final int BYTES = 64;
@@ -82,9 +84,10 @@ final class Bucket {
   }
 
   /**
-   * Computes a sort key by which slots with a matching fingerprint sort first, because the XOR
-   * zeroes their top bits. Adding {@code Long.MAX_VALUE} converts unsigned order to signed order,
-   * and makes 0 sort last.
+   * Maps a slot to a number that is smallest if the slot's fingerprint matches, so that the caller
+   * can find a match by taking the minimum. The XOR zeroes the top bits of a matching slot. Adding
+   * {@code Long.MAX_VALUE} makes a signed comparison act like an unsigned one, except that 0 (an
+   * empty slot) becomes the largest value.
    */
   private static long rank(long slot, long fingerprint) {
     return (slot ^ fingerprint) + Long.MAX_VALUE;
@@ -94,8 +97,8 @@ final class Bucket {
     long bucket = head;
     while (true) {
       boolean chained = isChained(bucket);
-      // Reading the child pointer first is safe: the visitor may empty slots, but never frees a
-      // bucket.
+      // The child pointer stays valid while the visitor runs. The visitor may remove entries, but
+      // no bucket is freed during a visit.
       long child = chained ? child(bucket) : 0;
       for (int i = 1; i <= (chained ? SLOTS - 1 : SLOTS); i++) {
         long slot = slot(bucket, i);
@@ -110,7 +113,10 @@ final class Bucket {
     }
   }
 
-  /** Prefetches the first byte of each entry; returns a dummy value derived from the loads. */
+  /**
+   * Prefetches each entry by reading its first byte. The result has no meaning, and only keeps the
+   * reads from being optimized away.
+   */
   static long touchEntries(long head) {
     long mixture = 0;
     for (int i = 1; i <= slots(head); i++) {

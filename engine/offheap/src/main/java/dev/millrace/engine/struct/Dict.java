@@ -8,15 +8,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An off-heap hash table of entry addresses; the caller defines the entry layout. A bucket is one
- * cache line with seven entries and their fingerprints ({@link Bucket}), so a lookup nearly always
- * reads just that line and the matching entry.
+ * An off-heap hash table of entry addresses; the caller defines the entry layout. A {@link Bucket}
+ * is one cache line with seven addresses. Each address is stored with a fingerprint, which is 16
+ * bits of the key's hash. A lookup thus nearly always reads just that cache line and the matching
+ * entry.
  *
- * <p>The table is resized by powers of two with incremental rehashing: each insertion or removal
- * moves one or a few buckets to the next table, in index order. The hash alone thus determines an
- * entry's table: the next one if its bucket has been moved, else the current one. {@link #scan}
- * uses a reverse-binary cursor like Redis, so an entry that is present for the whole scan is
- * visited at least once despite resizing.
+ * <p>The table is resized by powers of two with incremental rehashing. Each insertion or removal
+ * moves one or a few buckets from the current table to the next table. Buckets move in index order,
+ * so a lookup can tell from the bucket index which of the two tables to search. {@link #scan} uses
+ * a reverse-binary cursor like Redis, so an entry that is present for the whole scan is visited at
+ * least once despite resizing.
  *
  * <p>Hashes come from {@link Memory#hash} or a {@link KeyHashing}. Entry addresses are below 2^48
  * and at least 8 bytes apart.
@@ -39,8 +40,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   private int version;
 
   /**
-   * The running snapshots of dicts saved by {@link #store}; null unless this object is an {@link
-   * #unbound} flyweight.
+   * The registry in which {@link #load} finds the running snapshot of a dict saved by {@link
+   * #store}. Only objects created by {@link #unbound} have one.
    */
   private final @Nullable DictWalks walks;
 
@@ -196,10 +197,12 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Runs one defragmentation step, which relocates one bucket's chain and entries. The first step
-   * also relocates the tables. Entries stay in their buckets, so scans and snapshots are
-   * unaffected. Buckets are visited in address order, which is faster than scan order but may miss
-   * entries while the table shrinks.
+   * Runs one defragmentation step, which may move one bucket's entries and child buckets in memory.
+   * The first step may also move the tables. Entries stay in their buckets, so scans and snapshots
+   * are unaffected.
+   *
+   * <p>Buckets are visited in index order, which is faster than the reverse-binary order of a scan.
+   * In return, a pass may miss entries while the table shrinks.
    *
    * @param index 0 to begin, then the previous result
    * @return the next index, 0 at the end

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DictClear extends DictSource {
   /**
-   * Marks a state block written by {@link #suspend}. The marker replaces the child bucket count,
-   * and the size field then holds a bucket index.
+   * Marks a dict's state block as partly freed. {@link #suspend} writes this value into the field
+   * for the child bucket count. It also reuses the size field, for the index of the bucket at which
+   * freeing resumes in the next table.
    */
   private static final long SUSPENDED = -1;
 

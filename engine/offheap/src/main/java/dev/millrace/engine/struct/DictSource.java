@@ -10,10 +10,13 @@ abstract class DictSource {
   /** The rehash target, or the current table if no rehash is in progress. */
   abstract DictTable next();
 
-  /** First bucket of {@link #current()} that is still in use. */
+  /**
+   * Returns the index of the first bucket in {@link #current()} that has not been rehashed or freed
+   * yet.
+   */
   abstract long firstOfCurrent();
 
-  /** First bucket of {@link #next()} that is still in use. */
+  /** Returns the index of the first bucket in {@link #next()} that has not been freed yet. */
   abstract long firstOfNext();
 
   abstract void walkEnded();

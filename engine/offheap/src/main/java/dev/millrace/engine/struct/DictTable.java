@@ -4,11 +4,15 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * A power-of-two array of buckets, indexed by the lowest {@code log2} bits of the hash. The
- * fingerprint is the 16 hash bits starting at {@link #fingerprintShift}, which is {@code log2}
- * rounded down to a multiple of 8. Index and fingerprint together give the lowest {@code
- * fingerprintShift + 16} bits, so seven out of eight doublings need not read the entries. At least
- * 9 fingerprint bits remain to distinguish entries within a bucket.
+ * A power-of-two array of buckets, indexed by the lowest {@code log2} bits of the hash.
+ *
+ * <p>Each slot also stores 16 bits of the hash as a fingerprint. These start at bit {@link
+ * #fingerprintShift}, which is {@code log2} rounded down to a multiple of 8. With 2^10 buckets, for
+ * example, the index is bits 0 to 9 and the fingerprint is bits 8 to 23. At least 9 fingerprint
+ * bits always lie outside the index, and tell the entries of a bucket apart.
+ *
+ * <p>When the table doubles, the additional index bit comes from the fingerprint. The keys must be
+ * read and hashed again only at every eighth doubling, when the fingerprint moves to higher bits.
  *
  * <p>Owned by: executor thread.
  */
@@ -81,14 +85,15 @@ final class DictTable {
   }
 
   /**
-   * Called in ascending order for each vacated bucket. Returns memory to the OS in pieces, so that
-   * freeing the table does not need one slow munmap.
+   * Reports that the bucket at this index is no longer used. Call this for each bucket, in
+   * ascending order. The unused part of the table returns to the OS piece by piece, which avoids
+   * one slow munmap when the table is freed.
    */
   void passed(SlabAllocator memory, long index) {
     long end = (index + 1) << Bucket.SHIFT;
     if ((end & (DISCARD_BYTES - 1)) == 0) {
-      // The table starts one cache line into its mapping, so shift the range to align with huge
-      // pages.
+      // Release exactly one huge page. A 64-byte allocator header precedes the table, so page
+      // boundaries are 64 bytes before the multiples of 2 MiB within the table.
       long from = Math.max(0, end - DISCARD_BYTES - Bucket.BYTES);
       memory.discard(base, from, end - Bucket.BYTES - from);
     }

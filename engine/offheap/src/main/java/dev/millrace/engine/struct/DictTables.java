@@ -18,8 +18,8 @@ abstract class DictTables extends DictSource {
   static final int GROW_LOAD = 6;
 
   /**
-   * A right shift: the larger table is prefaulted once the size is within 1/16 of the growth
-   * threshold.
+   * Determines when to start prefaulting the next larger table: once the entry count is within 1/16
+   * of the growth threshold. The value is the right shift that divides by 16.
    */
   static final int PREPARED_SHARE = 4;
 
@@ -131,7 +131,8 @@ abstract class DictTables extends DictSource {
     try {
       startRehash(log2);
     } catch (OutOfMemoryError e) {
-      // Tolerate longer chains, and retry when the dict has grown by 1/8.
+      // There is no memory for a larger table. Keep the current one, whose chains get longer, and
+      // retry when the dict has grown by 1/8.
       growAbove = size + Math.max(1, size >>> 3);
     }
   }
@@ -201,8 +202,9 @@ abstract class DictTables extends DictSource {
     if (walk != null) {
       walk.before(head);
     }
-    // The old index and fingerprint usually contain all hash bits that the new table needs. The
-    // keys are hashed again only if the new fingerprint starts at a higher bit.
+    // Avoid hashing the keys again if possible. An entry's bucket index and fingerprint are both
+    // parts of its hash. Together they have all the bits that the new table needs, unless that
+    // table takes its fingerprints from higher bits.
     boolean known = next.fingerprintShift <= current.fingerprintShift;
     long bucket = head;
     while (true) {

@@ -17,7 +17,9 @@ public final class DictWalks {
   private int count;
   private int lastVersion;
 
-  /** A dict's tables as of its last store(). */
+  /**
+   * Tells a snapshot where the tables of an off-heap dict are. Updated on each {@link Dict#store}.
+   */
   private static final class Stored extends DictSource {
     private final DictTable current = new DictTable();
     private final DictTable second = new DictTable();
@@ -64,8 +66,9 @@ public final class DictWalks {
   }
 
   /**
-   * Like {@link Dict#startWalk}, for a dict saved by {@link Dict#store}. During the walk the dict
-   * may be loaded and stored, its state block may move, and {@link DictClear} may free it.
+   * Starts a snapshot like {@link Dict#startWalk}, for a dict saved by {@link Dict#store}. The
+   * snapshot stays valid if the dict is loaded and stored again, if its state block moves, or if
+   * {@link DictClear} frees the dict.
    */
   public Walk start(long state, EntryVisitor emit) {
     if (count > open.length / 2) {
@@ -119,8 +122,8 @@ public final class DictWalks {
   }
 
   /**
-   * Tells a running snapshot where the dict's tables are now. Called just before the dict is
-   * stored.
+   * Gives a running snapshot the current addresses of the dict's tables, which a rehash may have
+   * changed. Called just before {@link Dict#store} saves the dict.
    */
   void tablesOf(DictWalk walk, DictTables dict) {
     if (walk.source() instanceof Stored tables) {

@@ -162,7 +162,9 @@ public final class HyperLogLog {
 
   /** Reads eight six-bit registers starting at {@code index}, a multiple of eight. */
   static long eightRegisters(long address, int index) {
-    // Start two bytes early (safe because of the header) to avoid reading past the last register.
+    // Eight registers take six bytes, but a long has eight. Read the two extra bytes before the
+    // registers and shift them out, so that the read never passes the end of the value. For the
+    // first registers, the extra bytes belong to the header.
     return Memory.getLong(address + HEADER_BYTES + index / 8 * 6L - 2) >>> 16;
   }
 

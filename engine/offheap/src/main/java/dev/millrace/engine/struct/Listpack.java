@@ -339,8 +339,9 @@ public final class Listpack {
   }
 
   /**
-   * Returns the size of an element's backlen field. Most thresholds are one lower than necessary,
-   * as in Redis. They must match Redis's, because listpack validation checks the field's size.
+   * Returns the size of an element's backlen field. Redis switches to most larger sizes one value
+   * too early: 16383 takes three bytes, although it fits in two. This method must do the same,
+   * because listpack validation checks the field's size.
    */
   static int backBytes(int length) {
     if (length <= 127) {
@@ -497,7 +498,10 @@ public final class Listpack {
     return bytes(lp) - (pos - HEADER_BYTES);
   }
 
-  /** Copies the elements from {@code pos} to the end into a new listpack of {@link #tailBytes}. */
+  /**
+   * Copies the elements from {@code pos} to the end into a new listpack. The target must have room
+   * for {@link #tailBytes} bytes.
+   */
   public static void copyTail(long lp, int pos, long to) {
     int end = end(lp);
     int count = 0;
@@ -522,7 +526,7 @@ public final class Listpack {
   private static void addToCount(long lp, int change) {
     int count = Memory.getShort(lp + COUNT) & 0xFFFF;
     if (count != UNKNOWN_COUNT) {
-      // Incrementing 65534 gives 65535, which is UNKNOWN_COUNT.
+      // No overflow check is needed: a count that reaches 65535 becomes UNKNOWN_COUNT.
       Memory.putShort(lp + COUNT, (short) (count + change));
     }
   }

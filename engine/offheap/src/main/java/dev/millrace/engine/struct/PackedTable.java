@@ -3,8 +3,9 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Dict lookups through a table descriptor packed into one long ({@link Dict#packed}). With
- * thousands of dicts, the descriptors fit in the CPU cache whereas the full states do not.
+ * Looks up keys in a dict, given only its table's address and size packed into one long ({@link
+ * Dict#packed}). This helps when there are thousands of dicts: one long per dict fits in the CPU
+ * cache, but their full state blocks do not.
  *
  * <pre>
  *   63     48 47                                  6 5        0

@@ -33,8 +33,8 @@ public final class Quicklist extends QuicklistChain {
   private static final int[] NODE_BYTES = {4096, 8192, 16384, 32768, 65536};
 
   /**
-   * Maximum node size when {@code list-max-listpack-size} is positive, and so limits the element
-   * count.
+   * A positive {@code list-max-listpack-size} limits only a node's element count. This constant
+   * then limits the node's size in bytes.
    */
   private static final int COUNTED_NODE_BYTES = 8192;
 
@@ -232,8 +232,8 @@ public final class Quicklist extends QuicklistChain {
   }
 
   /**
-   * Reserves space in the head or tail node and returns that node. Returns 0 if the element does
-   * not fit.
+   * Reserves space for a new element in the head or tail node, and returns that node. Returns 0 if
+   * the list is empty or the node is too full.
    */
   private long roomAtEnd(boolean first, int needed) {
     long node = first ? head : tail;

@@ -21,8 +21,9 @@ abstract class QuicklistChain {
   long nodes;
 
   /**
-   * The node at which defragmentation resumes, or 0. This address is saved in the list's state and
-   * updated when the node moves. A node index would need an O(n) seek instead.
+   * The address of the node at which defragmentation resumes, or 0. It is saved in the list's
+   * state, and updated when the node moves. An address is used because finding a node by index
+   * would take O(n) at every step.
    */
   long bookmark;
 
@@ -286,8 +287,8 @@ abstract class QuicklistChain {
   final void link(long node, long left, long right) {
     QuicklistNode.mark(node, walkVersion());
     if (left != 0 && right != 0) {
-      // A running snapshot follows the original links, so give it the left node before that node's
-      // link changes.
+      // A running snapshot finds the remaining nodes by following their links, which this insert
+      // changes. Make the snapshot emit the left node first.
       aboutToChange(left);
     }
     bridge(left, node);

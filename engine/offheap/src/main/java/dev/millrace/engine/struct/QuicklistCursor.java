@@ -18,7 +18,10 @@ public final class QuicklistCursor {
   /** The address of the listpack, or of a plain node's element. */
   long content;
 
-  /** Position in the listpack, {@link #PLAIN}, or 0 beyond the end. */
+  /**
+   * The element's position in its listpack. It is {@link #PLAIN} if the node holds a single
+   * oversized element, and 0 if the cursor is past the end.
+   */
   int position;
 
   /**

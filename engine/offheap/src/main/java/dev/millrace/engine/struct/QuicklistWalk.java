@@ -11,13 +11,13 @@ import java.util.Objects;
  * emitted once, together with its original index (ordinal). That happens when the walk reaches the
  * node, or just before the node changes.
  *
- * <p>The nodes not yet emitted form <em>runs</em>: sequences that are still linked as when the
- * snapshot began. Only the ordinals of a run's first and last node are stored. Any other ordinal is
- * found by stepping to the nearer end of the run, which costs no more than the command's own search
- * for the node.
+ * <p>The nodes not yet emitted form <em>runs</em>: sequences whose links have not changed since the
+ * snapshot began. A run stores only the ordinals of its first and last node. When a command changes
+ * a node inside a run, the walk finds its ordinal by counting the nodes to the nearer end of the
+ * run. That costs no more than the command has already spent on finding the node.
  *
- * <p>A node's {@code mark} field holds the walk's version if the node is new or already emitted.
- * The field holds the negated version if the node is first or last in a run.
+ * <p>Each walk has a version number. A node's {@code mark} field holds that number if the node is
+ * new or already emitted. It holds the negated number if the node is first or last in a run.
  *
  * <p>Owned by: executor thread.
  */

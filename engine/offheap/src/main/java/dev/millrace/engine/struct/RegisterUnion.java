@@ -21,16 +21,18 @@ public final class RegisterUnion {
   private static final long TOP_BITS = 0x820820820820L;
 
   /**
-   * Position of the binary point in the fixed-point sum of register weights, where a register with
-   * value r weighs 2^-r. The lowest bits of the same sum count the zero registers.
+   * The estimate needs the sum of all register weights, where a register with value r weighs 2^-r.
+   * That sum is a fixed-point long with this many fraction bits. The weights leave its lowest bits
+   * unused, so those bits count the registers that are zero.
    */
   private static final int WEIGHT_POINT = 48;
 
   private static final long ZEROS_MASK = 2 * REGISTERS - 1;
 
   /**
-   * Lookup table indexed by two adjacent registers, both below 32. Each entry packs the sum of
-   * their weights and how many of the two are zero.
+   * A lookup table for adding two adjacent registers to the fixed-point sum at once. The index is
+   * the 12 bits of the two registers, whose values must be below 32. An entry has the sum of their
+   * weights (2^-value) in its high bits, and the number of zero registers in its low bits.
    */
   private static final long[] PAIR_WEIGHTS = new long[1 << 12];
 
@@ -78,8 +80,10 @@ public final class RegisterUnion {
       long a = words[i];
       long b = other[i];
       long differing = a ^ b;
-      // Compare the five low bits of all eight registers at once. Setting the top bits prevents
-      // borrows between registers; a top bit stays set if a >= b.
+      // Take the maximum of eight register pairs at once. First compare the five low bits of each
+      // pair by subtracting. The top bit of each register is set in a and cleared in b, so that no
+      // borrow crosses into the next register. That bit stays set if the low bits of a are at least
+      // those of b.
       long lowAtLeast = (a | TOP_BITS) - (b & ~TOP_BITS);
       long atLeast = (lowAtLeast ^ ((lowAtLeast ^ a) & differing)) & TOP_BITS;
       words[i] = b ^ (differing & ((atLeast << 1) - (atLeast >>> 5)));
@@ -145,8 +149,8 @@ public final class RegisterUnion {
     if ((bits & TOP_BITS) != 0) {
       return countByHistogram();
     }
-    // With all registers below 32, neither this sum nor Redis's floating-point sum is rounded, so
-    // the estimates match.
+    // All registers are below 32, so this fixed-point sum is exact. Redis's floating-point sum is
+    // then exact too, and both give the same estimate.
     return HyperLogLog.estimate(
         Math.scalb((double) (sum & ~ZEROS_MASK), -WEIGHT_POINT), (int) (sum & ZEROS_MASK));
   }

@@ -31,7 +31,7 @@ public final class SparseRegisters {
   private int firstBefore;
   private int beforeThat;
 
-  // Where the next search may begin.
+  // The position from which a search for a higher register can resume, instead of starting over.
   private int resume = NONE;
   private int resumeFirst;
   private int resumeIndex;
@@ -49,8 +49,9 @@ public final class SparseRegisters {
   public boolean locate(long address, int bytes, int register) {
     if (resume != NONE && register > resumeIndex) {
       boolean found = search(address, bytes, register, resume, resumeFirst);
-      // raise() also needs the preceding run. If the resumed search matched at once, that run is
-      // unknown, so search from the start.
+      // raise() also needs the run before the one found. If the register is in the very first run
+      // that the resumed search examined, the run before it is unknown. Search from the start in
+      // that case.
       if (found && before != NONE) {
         return true;
       }
@@ -80,7 +81,7 @@ public final class SparseRegisters {
     return false;
   }
 
-  /** Whether the located register is below {@code rank}. */
+  /** Whether the register that {@link #locate} found has a value below {@code rank}. */
   public boolean wouldRaise(long address, int rank) {
     return value(address + at) < rank;
   }
@@ -127,7 +128,10 @@ public final class SparseRegisters {
     return length;
   }
 
-  /** Returns the register count of the second run before the one that {@link #locate} found. */
+  /**
+   * Goes back two runs from the run that {@link #locate} found, and returns how many registers that
+   * run covers.
+   */
   private int lengthOf(long address, int bytes) {
     return run(address + beforeThat, address + bytes);
   }

@@ -199,8 +199,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Counts the items before a search key, ignoring sort prefixes. The tree's order must agree with
-   * the key's comparison.
+   * Counts the items that sort before a search key. Only the items are compared, not their sort
+   * prefixes. The result is therefore correct only if the items alone are in sorted order
+   * throughout the tree.
    */
   public long countBefore(Target target) {
     if (root == 0) {
@@ -277,8 +278,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Runs one defragmentation step over a few items. The step that reaches a new node also
-   * defragments that node. Items may be missed if earlier items are removed between steps.
+   * Runs one defragmentation step, which handles a few items. A tree node is defragmented together
+   * with its first items. If items are removed between steps, the ranks shift and the pass may skip
+   * some items.
    *
    * @param rank 0 to begin, then the previous result
    * @return the next rank, 0 at the end

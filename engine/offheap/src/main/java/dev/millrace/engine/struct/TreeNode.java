@@ -4,7 +4,7 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * The layout of a {@link Tree}'s nodes.
+ * The layout of a {@link Tree}'s nodes. The number before each field is its byte offset.
  *
  * <pre>
  * leaf:   0 int count   4 int capacity   8 long previous leaf   16 long next leaf
@@ -15,7 +15,7 @@ import dev.millrace.engine.memory.SlabAllocator;
  *                      long child, long slots in all leaves below the child
  * </pre>
  *
- * A leaf that is not the root has {@link #LEAF_SLOTS} of capacity, so that it fills 1 KiB.
+ * Every leaf other than the root has room for {@link #LEAF_SLOTS} slots, so that it fills 1 KiB.
  */
 final class TreeNode {
   static final int LEAF_SLOTS = 62;
