@@ -117,10 +117,11 @@ public final class Config {
   }
 
   /**
-   * Disables {@code replicaof} in cluster mode or with consensus voters, where the role is assigned
-   * automatically.
+   * Disables {@code replicaof} if the cluster or the consensus voters decide which node is the
+   * master.
    *
-   * @return an error message if other settings conflict with that mode, or null
+   * @return an error message if other settings conflict with cluster mode or consensus; otherwise
+   *     null
    */
   @Nullable String leaveRoleToOthers() {
     boolean isLed = mode.keepsData() && consensus.isOn();
@@ -330,8 +331,8 @@ public final class Config {
       try {
         applier.apply();
       } catch (ConfigException refusedOldValue) {
-        // The old value worked a moment ago, so this failure has an external cause. Keep the old
-        // value anyway.
+        // CONFIG SET has failed, and now the old value cannot be applied either. It worked a moment
+        // ago, so the cause is outside the server. Keep the old value and log a warning.
         org.slf4j.LoggerFactory.getLogger(Config.class)
             .warn("Cannot restore the previous value of a setting: {}", refusedOldValue.text());
       }

@@ -14,12 +14,13 @@ public final class ConfigFileException extends Exception {
   }
 
   /**
-   * Formats an error with its location.
+   * Creates an exception whose message says where in the configuration the error is.
    *
    * @param product name and version for the heading
-   * @param included a space and the file name if the error is in an included file; otherwise empty
-   * @param line 1-based line number, counting command-line options as lines after the file; 0 if
-   *     the error is not specific to a line
+   * @param included the name of the included file that has the error, with a leading space;
+   *     otherwise empty
+   * @param line the 1-based line number, or 0 if the error is not specific to a line. Command-line
+   *     options count as extra lines at the end of the file
    */
   static ConfigFileException at(
       String product, String included, int line, @Nullable String content, String error) {

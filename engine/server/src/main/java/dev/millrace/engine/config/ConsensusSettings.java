@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Directives for consensus: they configure the Raft voters and the data nodes, among which the
- * voters elect a leader.
+ * Directives for consensus mode, in which voter processes run Raft to elect one of the data nodes
+ * as the leader. They configure both the voters and the data nodes.
  */
 public final class ConsensusSettings {
   private static final int TIMEOUT_MIN = 100;
@@ -29,8 +29,8 @@ public final class ConsensusSettings {
   public final BooleanDirective staleReads;
 
   /**
-   * On a data node, whether it serves linearizable reads as a follower. On a voter, whether it
-   * lists the followers to clients.
+   * Enables reads from followers. With it, a data node serves linearizable reads while it is a
+   * follower, and a voter tells clients about the followers.
    */
   public final BooleanDirective followerReads;
 

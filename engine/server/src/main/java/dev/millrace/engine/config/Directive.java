@@ -17,7 +17,8 @@ public abstract class Directive {
   @FunctionalInterface
   public interface Applier {
     /**
-     * Called after CONFIG SET changes the value, and again after a rollback.
+     * Puts the directive's current value into effect. CONFIG SET calls this after it changes the
+     * value, and again if it has to restore the old value.
      *
      * @throws ConfigException if the value cannot be applied; the old value is then restored
      */
@@ -78,8 +79,8 @@ public abstract class Directive {
   }
 
   /**
-   * Whether the value names a file. Setting the same value reapplies it, because the file may have
-   * changed.
+   * Whether the value is a file name. CONFIG SET applies such a directive even if the name is
+   * unchanged, because the file's content may have changed.
    */
   public final boolean namesFile() {
     return namesFile;

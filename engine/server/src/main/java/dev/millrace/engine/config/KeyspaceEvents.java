@@ -115,7 +115,8 @@ public final class KeyspaceEvents {
       StringBuilder letters = new StringBuilder();
       if ((value & ALL) == ALL) {
         letters.append('A');
-        // Redis omits 'o' and 'c' after 'A', so its CONFIG REWRITE loses them. Millrace keeps them.
+        // 'A' does not include the event classes 'o' and 'c', so list them separately. Redis omits
+        // them here, and therefore loses them in CONFIG REWRITE.
         append(letters, value, OVERWRITTEN, 'o');
         append(letters, value, TYPE_CHANGED, 'c');
       } else {

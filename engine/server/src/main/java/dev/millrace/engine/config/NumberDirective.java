@@ -28,7 +28,10 @@ public final class NumberDirective extends Directive {
   /** The value of a directive that is set to {@code auto}. */
   public static final long AUTO = -1;
 
-  /** Snapshot of a value that was given as a percentage. */
+  /**
+   * A percentage and the number of bytes computed from it, saved together so that both can be
+   * restored.
+   */
   private record Share(int percent, long bytes) {}
 
   private static final String AUTO_WORD = "auto";
@@ -56,8 +59,9 @@ public final class NumberDirective extends Directive {
   }
 
   /**
-   * The current value, in bytes for memory sizes. An unsigned value is capped at Long.MAX_VALUE. A
-   * percentage of {@code maxmemory} is negative.
+   * The current value; memory sizes are in bytes. An unsigned value above Long.MAX_VALUE is
+   * returned as Long.MAX_VALUE. A percentage of {@code maxmemory} is returned negated, so 10 % is
+   * -10.
    */
   public long value() {
     long now = value;

@@ -65,9 +65,9 @@ public final class PersistenceSettings {
   public final NumberDirective aofSegmentSize;
 
   /**
-   * Millrace only: how many bytes of old AOF segments, no longer needed for recovery, are retained
-   * for replicas. 0 retains none, and {@link NumberDirective#AUTO} scales with the size of the base
-   * snapshot.
+   * Millrace only: how many bytes of old AOF segments to keep for replicas, after a restart no
+   * longer needs them. 0 keeps none. With {@link NumberDirective#AUTO}, the amount depends on the
+   * size of the base snapshot.
    */
   public final NumberDirective aofRetentionSize;
 

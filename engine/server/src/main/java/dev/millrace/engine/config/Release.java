@@ -2,7 +2,10 @@ package dev.millrace.engine.config;
 
 /** The Millrace version, and the Redis release whose file formats it writes. */
 public final class Release {
-  /** The Redis release whose file formats this server writes; clients see {@link RedisVersion}. */
+  /**
+   * The Redis release whose file formats this server writes. The version reported to clients is a
+   * separate setting, {@link RedisVersion}.
+   */
   public static final String REDIS = "7.0.15";
 
   /**

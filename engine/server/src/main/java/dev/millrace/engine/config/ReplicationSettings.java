@@ -47,8 +47,8 @@ public final class ReplicationSettings {
   public final NumberDirective replicaMaxStaleness;
 
   /**
-   * Millrace only: how many replaced datasets to keep on disk. A dataset is saved before a full
-   * sync from an unrelated master replaces it.
+   * Millrace only: before a full sync from a master that shares no replication ID with it, a
+   * replica saves its old dataset to a file. This is the number of such files to keep.
    */
   public final NumberDirective replKeepReplacedDatasets;
 
@@ -65,9 +65,9 @@ public final class ReplicationSettings {
   public final NumberDirective replBacklogTtl;
 
   /**
-   * Millrace only: the most missed data that a partial resync sends from the AOF, as a percentage
-   * of the newest base snapshot's size. A replica that missed more gets a full sync. 0 means no
-   * limit.
+   * Millrace only: limits how much data a partial resync may send from the AOF. The limit is a
+   * percentage of the size of the newest base snapshot; 0 means no limit. A replica that has missed
+   * more than that gets a full sync.
    */
   public final NumberDirective replLogMaxGapPercent;
 

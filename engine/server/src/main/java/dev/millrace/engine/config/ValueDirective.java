@@ -12,9 +12,10 @@ public final class ValueDirective<T> extends Directive {
   /** How the value is read and written. */
   interface Format<T> {
     /**
-     * Parses the arguments.
+     * Parses the directive's arguments into a new value.
      *
-     * @param before the value accumulated from earlier lines; null if the value is being replaced
+     * @param before the value from earlier lines of the same directive in the configuration, which
+     *     this line may extend; null if this line starts a new value
      * @param now the current value
      */
     T parse(List<String> arguments, @Nullable T before, T now) throws ConfigException;

@@ -11,12 +11,12 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks an upper bound on the age of a replica's data. The age is the time since the replica last
- * had all of its master's writes (decision 0052).
+ * Tracks how old a replica's data can be at most. The age is the time since the replica last had
+ * all of its master's writes (decision 0052).
  *
- * <p>To take a sample, the replica notes the time on its monotonic clock and then asks for the
- * master's replication offset. Once the replica reaches that offset, it has every write made before
- * the noted time.
+ * <p>The replica measures the age by taking samples: it reads its monotonic clock, and then asks
+ * the master for its replication offset. Suppose it asks at time T and the master replies with
+ * offset X. Once the replica reaches X, it has every write made before T.
  *
  * <p>Owned by: executor thread.
  */
@@ -25,8 +25,8 @@ public final class DataAge {
   public static final long UNKNOWN = -1;
 
   /**
-   * Reported as the staleness when a replica reconnected with data of unknown age and has not
-   * caught up yet.
+   * An age that means "arbitrarily old". A replica that reconnects with data of unknown age reports
+   * it until the replica has caught up.
    */
   public static final long UNBOUNDED = Long.MAX_VALUE / 4;
 
@@ -48,24 +48,25 @@ public final class DataAge {
   private enum Sampling {
     WORKING,
     /**
-     * No usable samples arrive. An age based on old samples would grow forever, even if the replica
-     * is caught up.
+     * No usable samples arrive. The old samples are dropped once the replica has reached their
+     * offsets. Otherwise the computed age would grow forever, even on a replica that is caught up.
      */
     FAILING
   }
 
   /**
-   * The source of {@code awaitedOffset}, the master offset that the replica must reach to be caught
-   * up.
+   * The replica is caught up once it reaches {@code awaitedOffset}. This enum says when the replica
+   * learned that offset from the master.
    */
   private enum Wait {
     /**
-     * The master reported the offset when the replica connected, so the missing writes may be
-     * arbitrarily old.
+     * The replica learned {@code awaitedOffset} when it connected. The writes that it still lacks
+     * may be arbitrarily old.
      */
     RETURN,
     /**
-     * The master reported the offset at {@code awaitedNanos}. Until then, the replica had kept up.
+     * The replica learned {@code awaitedOffset} from a regular sample, and had kept up until then.
+     * Its lag is counted from the time of that sample, {@code awaitedNanos}.
      */
     SAMPLE
   }
@@ -103,8 +104,9 @@ public final class DataAge {
     applied = appliedOffset;
     ReplicationId current = history.nameOfStream(receivedOffset);
     if (!current.equals(id)) {
-      // Drop the timestamps from the divergence point on, inclusive. A partitioned old master may
-      // have reported that offset as current long after the new master accepted more writes.
+      // The replication ID has changed, so drop the samples at or after the divergence point. Even
+      // a sample exactly at that point could make the data look too recent: a partitioned old
+      // master keeps reporting that offset while the new master accepts writes.
       times.forgetFrom(id == null ? 0 : history.validUpTo(id));
       id = current;
       mastersEnd = 0;
@@ -121,8 +123,8 @@ public final class DataAge {
   }
 
   /**
-   * Records a sample taken before a resync. A sample with a different replication ID is held until
-   * the replica adopts that ID.
+   * Records the master's offset as sampled during the handshake, before a resync. If the master's
+   * replication ID differs from ours, the sample is set aside until this replica adopts that ID.
    */
   public void connecting(Sample sample) {
     if (!sample.position().id().equals(id)) {
@@ -154,8 +156,9 @@ public final class DataAge {
   }
 
   /**
-   * Called when the master link is up but the master's offset cannot be queried. Existing samples
-   * stay in use until the replica reaches their offsets.
+   * Called when the master link is up but the master's offset cannot be queried. The age is still
+   * computed from the earlier samples, until the replica has reached all their offsets. After that,
+   * the age is unknown.
    */
   public void samplingFailed() {
     ofNextHistory = null;
@@ -208,9 +211,9 @@ public final class DataAge {
   }
 
   /**
-   * The data age used to decide whether this replica may be promoted in a failover. May be {@link
-   * #UNBOUNDED}. {@link #UNKNOWN} means that only the state of the master link should be
-   * considered.
+   * Returns the data age that a failover uses to decide whether to promote this replica. It may be
+   * {@link #UNBOUNDED}. If it is {@link #UNKNOWN}, the failover should consider only the state of
+   * the master link.
    */
   public long stalenessMillis() {
     return limitSeconds.getAsLong() == 0 ? UNKNOWN : Math.max(millis(), lagMillis());
@@ -226,13 +229,15 @@ public final class DataAge {
   }
 
   /**
-   * An upper bound on the age of the received data, applied or not. If none is known, returns how
-   * long the replica is known to have been behind.
+   * Returns the replication lag: an upper bound on the time since this replica last had all writes
+   * of its master. Received writes count even if they are not applied yet. If the samples give no
+   * such bound, returns how long the replica is known to have been behind.
    */
   public long lagMillis() {
     long bound = millisAt(received);
     if (bound == UNKNOWN && ofNextHistory != null) {
-      // A full sync is under way, and nothing shows that the old dataset is recent.
+      // A full sync is about to replace the dataset, and no sample gives the age of the old one.
+      // Treat it as arbitrarily old.
       return UNBOUNDED;
     }
     if (bound != UNKNOWN || received >= awaitedOffset) {
@@ -250,8 +255,8 @@ public final class DataAge {
   }
 
   /**
-   * Builds the reply to a sub-replica's offset query. The reply includes this replica's own data
-   * age, so ages add up along a replication chain.
+   * Builds the reply to {@code REPLCONF position} for a replica of this replica. The reply includes
+   * the age of our own data, so that the ages add up along a replication chain.
    */
   public StreamPosition position(ReplicationId ownId, long ownEnd, long askedOffset) {
     if (!ownId.equals(id)) {
@@ -262,8 +267,9 @@ public final class DataAge {
   }
 
   /**
-   * Returns the timestamps to save, one for each offset that the dataset might have after a
-   * restart; null if there are none.
+   * Returns the samples to save for a restart, or null if there are none. The dataset may come back
+   * at the applied, the fsynced or the received offset, so this picks a sample for each of them,
+   * plus the newest sample.
    */
   public @Nullable Saved toSave(long durableOffset) {
     List<Mark> marks =

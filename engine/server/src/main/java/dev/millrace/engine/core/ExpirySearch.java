@@ -31,8 +31,8 @@ public final class ExpirySearch implements Periodic, Slice {
    *
    * @param streamHasRoom whether AOF writes and replicas are keeping up (law L7)
    * @param commands the total command count, used to detect client activity
-   * @param propagate appends the deletions to the replication stream; called at once, so that no
-   *     snapshot can start in between
+   * @param propagate appends the deletions to the replication stream. It runs right after the keys
+   *     are deleted, so that no snapshot can start while the stream lacks those deletions
    */
   public ExpirySearch(
       Environment environment,
@@ -80,8 +80,9 @@ public final class ExpirySearch implements Periodic, Slice {
   }
 
   /**
-   * Whether expired keys may be deleted now. The dataset must not change while clients are paused.
-   * Deletions are replicated, so they also wait when AOF writes or replicas fall behind.
+   * Whether expired keys may be deleted now. Deletion waits while clients are paused, because the
+   * dataset must not change then. It also waits while the AOF or the replicas are behind, because
+   * each deletion adds to the replication stream.
    */
   private boolean mayDelete(long nowMillis) {
     return wanted && !clients.pauses().isPaused(nowMillis) && streamHasRoom.getAsBoolean();

@@ -27,9 +27,10 @@ public final class Loading {
   }
 
   /**
-   * Whether a load is large enough for clients to see the loading state. Redis serves no client
-   * until it has loaded {@code loading-process-events-interval-bytes}, so its clients never observe
-   * smaller loads. During such small loads, Millrace serves the old dataset.
+   * Whether a load is large enough that clients should notice it, for example by a LOADING error.
+   * Redis first replies to clients after loading {@code loading-process-events-interval-bytes}, so
+   * they never notice a smaller load. To match that, Millrace keeps serving the old dataset during
+   * a smaller load.
    */
   public static boolean isSeen(Config config, long bytes) {
     return bytes > config.persistence.loadingProcessEventsIntervalBytes.value();
@@ -70,14 +71,17 @@ public final class Loading {
     return kind == Kind.BLOCKING || kind == Kind.FIRST_SYNC;
   }
 
-  /** Whether a role change can simply cancel the load, because the old dataset is untouched. */
+  /**
+   * Whether a command such as REPLICAOF may run now and cancel the load. That is safe if the load
+   * has not touched the old dataset.
+   */
   public boolean yieldsToRoleChange() {
     return kind == Kind.ASYNC || kind == Kind.FIRST_SYNC;
   }
 
   /**
-   * Whether the load prevents promotion to master: the dataset is not loaded yet, or a rollback is
-   * about to discard writes.
+   * Whether this server must not be promoted to master during the current load. That is the case if
+   * it has no dataset yet, or if a rollback is about to discard some of its writes.
    */
   public boolean preventsPromotion() {
     return isUnderWay() && !isAsync();

@@ -7,8 +7,9 @@ import java.util.function.BooleanSupplier;
 /**
  * Suspends expiry on a master while clients are paused: expired keys are hidden instead of deleted.
  *
- * <p>If a script or transaction is running when the pause starts, expiry continues until it ends.
- * It may still write to an expired key, and replicas must receive that key's DEL first.
+ * <p>If the pause starts during a script or transaction, expiry is suspended only after that script
+ * or transaction ends. Its remaining commands may write to an expired key, and replicas must
+ * receive a DEL for the key before that write.
  *
  * <p>Owned by: executor thread.
  */
@@ -43,7 +44,9 @@ public final class PausedExpiry {
   }
 
   /**
-   * Rechecks the pause state, for example after a load during which clients may have been paused.
+   * Suspends or resumes expiry, depending on whether clients are paused now. This is needed after
+   * loading a dataset, for example, because a pause that starts during the load leaves expiry
+   * unchanged.
    */
   public void look() {
     paused(core.clients().pauses().isPaused(core.dataset().clock.getAsLong()));

@@ -15,8 +15,8 @@ public final class ReplicaCondition {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCondition.class);
 
   /**
-   * Persists one reason why this replica must not be promoted, so that the reason survives a
-   * restart.
+   * Stores on disk why this replica must not be promoted, so that the replica still knows after a
+   * restart. Each instance holds at most one reason.
    */
   public interface Memory {
     /**
@@ -39,7 +39,10 @@ public final class ReplicaCondition {
   private enum Match {
     /** The dataset matches the replication stream at the current offset. */
     AT_OFFSET,
-    /** The dataset matches no offset, for example after a full sync failed to load. */
+    /**
+     * The dataset is not what the replication stream would produce at any offset. For example, it
+     * was flushed for a full sync that then failed to load.
+     */
     DIVERGED,
     /** The dataset has diverged and contains a partially applied transaction. */
     TORN
@@ -93,9 +96,11 @@ public final class ReplicaCondition {
 
   /**
    * Whether an automatic failover (by Sentinel, the cluster or the voters) may promote this
-   * replica. An operator can always promote it. Failovers choose by replication offset, so the
-   * dataset must match its offset. Keys missing because of {@code repl-sync-less} do not prevent
-   * promotion: that option accepts their loss, and cannot be combined with voters.
+   * replica. A failover compares replicas by their replication offsets, so the dataset must really
+   * contain every write up to its offset. An operator can always promote the replica manually.
+   *
+   * <p>Keys that are missing because of {@code repl-sync-less} do not prevent a promotion. Users of
+   * that option accept the loss of those keys, and the option cannot be combined with voters.
    */
   public boolean mayBePromoted() {
     return match == Match.AT_OFFSET
@@ -239,10 +244,11 @@ public final class ReplicaCondition {
   }
 
   /**
-   * Resets the state on promotion, because a master's dataset is complete by definition.
+   * Resets the state when this replica becomes a master, because its dataset is now the
+   * authoritative one.
    *
-   * @param awaitsBase whether the AOF differs from the dataset; if so, the dataset counts as
-   *     diverged until {@link #baseWritten} is called
+   * @param awaitsBase whether the AOF differs from the dataset and must be rewritten from it; if
+   *     so, the dataset counts as diverged until {@link #baseWritten} is called
    */
   public void promoted(boolean awaitsBase) {
     age.forget();

@@ -19,8 +19,9 @@ public final class ShutdownProgress {
     /** Waiting for a new base snapshot, because the AOF lacks some keys. */
     AWAITS_BASE,
     /**
-     * Waiting to start the final save. The executor loop iteration and any running snapshot must
-     * end first; that snapshot lacks the latest writes.
+     * Waiting for the current executor loop iteration and any running snapshot to end, so that the
+     * final save can start. A running snapshot cannot serve as the final save, because it lacks the
+     * latest writes.
      */
     AWAITS_SAVE,
     SAVING,

@@ -6,18 +6,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's reply to {@code REPLCONF position <offset>}. It reports the replication offset of the
- * top-level master in a replication chain. It holds durations instead of timestamps, so clocks need
- * not be synchronised.
+ * A server's reply to {@code REPLCONF position <offset>}, which a replica sends to measure its lag.
+ * The reply describes the master at the top of the replication chain, even if it comes from a
+ * replica. It holds durations instead of timestamps, so clocks need not be synchronised.
  *
  * <pre>
  *   +‹replication ID› ‹end› ‹endAgeMillis› ‹askedAgeMillis›
  * </pre>
  *
  * @param end the highest master offset that the server knows of
- * @param endAgeMillis upper bound on the time since the master was at that offset: 0 on a master,
- *     -1 if unknown
- * @param askedAgeMillis upper bound on the time since the master was at the offset in the request
+ * @param endAgeMillis at most how long ago the master was at {@code end}: 0 on a master, -1 if
+ *     unknown
+ * @param askedAgeMillis at most how long ago the master was at the offset given in the request
  */
 public record StreamPosition(ReplicationId id, long end, long endAgeMillis, long askedAgeMillis) {
   // Ages are limited to 12 digits, so that converting milliseconds to nanoseconds cannot overflow.

@@ -3,20 +3,24 @@ package dev.millrace.engine.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps replication offsets to times, using a bounded number of (offset, time) entries (law L7). It
- * can cover an unlimited period: when full, it drops the entry that adds the least precision for
- * its age. That costs a few percent of precision. Times come from the monotonic clock.
+ * Maps replication offsets to times on the monotonic clock. It holds a bounded number of (offset,
+ * time) entries (law L7), yet can cover any period. When it is full, it drops one entry, chosen so
+ * that recent entries stay close together and old ones lie far apart. An age computed from the
+ * entries is then off by a few percent.
  *
  * <p>Owned by: executor thread.
  */
 public final class StreamTimes {
   private static final int MARKS = 512;
 
-  /** Records that the replication offset was at most {@code offset} at the time {@code nanos}. */
+  /**
+   * One observation: at the time {@code nanos}, the replication offset had not passed {@code
+   * offset}.
+   */
   public record Mark(long offset, long nanos) {}
 
-  // If the offset stayed the same for a while, it has two entries: for the start and the end of the
-  // idle period.
+  // An offset can appear twice. If there were no writes for a while, one entry marks the start of
+  // that period and another its end.
   private final TimeIndex marks = new TimeIndex(MARKS);
 
   /**
@@ -51,8 +55,8 @@ public final class StreamTimes {
   }
 
   /**
-   * Returns a lower bound on the time since the byte at {@code offset} was written; 0 if no higher
-   * offset is recorded.
+   * Returns a lower bound on how long ago the byte at {@code offset} was written. The result is the
+   * age of the first entry with a higher offset, or 0 if there is no such entry.
    */
   public long nanosAtLeast(long offset, long nowNanos) {
     int next = marks.countUpToOffset(offset);

@@ -79,7 +79,7 @@ public final class TimeIndex {
     size = count;
   }
 
-  /** Drops the entries at or before an offset, except for the newest of them. */
+  /** Finds the last entry at or before the offset, and drops all entries before that one. */
   public void dropBefore(long offset) {
     while (size > 1 && offset(1) <= offset) {
       first = slot(1);

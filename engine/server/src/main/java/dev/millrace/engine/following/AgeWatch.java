@@ -31,8 +31,8 @@ final class AgeWatch implements Periodic, AutoCloseable {
   private static final long WARN_AGAIN_MILLIS = 3_600_000;
 
   /**
-   * Data age below which a replica counts as caught up. It allows for the one-second interval
-   * between samples of the master's offset.
+   * A replica counts as caught up if its data is younger than this. Even a caught-up replica can
+   * appear a second behind, because it samples the master's offset only once a second.
    */
   static final long CURRENT_MILLIS = 3000;
 
@@ -98,7 +98,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
    * Passes the replica's current offsets to {@link DataAge}, and starts or stops the {@link
    * PositionProbe}. Called after each executor loop iteration.
    */
-  @SuppressWarnings("ReferenceEquality") // there is one LinkEnds instance per connection
+  @SuppressWarnings("ReferenceEquality") // a LinkEnds object identifies one connection
   void update() {
     MasterLink open = link.get();
     LinkEnds connection = open == null ? null : open.ends();
@@ -132,8 +132,8 @@ final class AgeWatch implements Periodic, AutoCloseable {
   }
 
   /**
-   * Saves the data age, but only if the AOF is enabled. Without an AOF, several servers may share
-   * the directory.
+   * Saves the data age to its file, if the AOF is enabled. Servers without an AOF may share a
+   * directory, and would overwrite each other's file.
    */
   private void save() {
     if (config.persistence.appendonly.value()) {

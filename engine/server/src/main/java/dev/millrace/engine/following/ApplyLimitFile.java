@@ -66,8 +66,9 @@ final class ApplyLimitFile implements AutoCloseable {
   }
 
   /**
-   * Updates the file if the saved limit has since changed, for example by CONFIG SET or a
-   * promotion. Also retries a failed write. A limit set only in the configuration is not saved.
+   * Keeps the file in step with the current limit, which CONFIG SET or a promotion may have
+   * changed. Also retries a failed write. This method never saves a first limit, so a limit that
+   * was set only in the configuration stays out of the file.
    */
   void follow(ApplyLimit current) {
     if (hasLimit() && !limit.equals(current)) {

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the fact that replication is stuck, or that a replicated write has failed. Otherwise, if
- * the master is down after a restart, this replica could be promoted despite the missing writes.
+ * Records on disk that this replica lacks writes, because replication is stuck or a replicated
+ * write has failed. Without the file, the replica would forget that when it restarts. If its master
+ * were down, a failover could then promote it.
  *
  * <p>The file is next to the AOF directory, and has one line: an offset, a space and the reason.
  *
@@ -82,7 +83,8 @@ final class ConditionFile implements ReplicaCondition.Memory, AutoCloseable {
     Found before = found;
     found = null;
     if (kind == Kind.STUCK && before != null && streamOffset.getAsLong() > before.offset()) {
-      // The offset has advanced, so this server has been a master since the file was written.
+      // The file is outdated. A stuck replica cannot advance its offset, so this server must have
+      // been a master since the file was written.
       forget();
       return null;
     }

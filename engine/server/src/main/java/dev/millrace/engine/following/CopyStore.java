@@ -40,13 +40,14 @@ interface CopyStore extends DatasetSwitch.NextLog, AutoCloseable {
   void reject();
 
   /**
-   * Fsyncs the stored RDB after it has been loaded. This does most of the disk work early, while
-   * the old AOF is still being written.
+   * Fsyncs the stored RDB after it has been loaded. This runs before the old AOF is stopped, so
+   * that little disk work remains for the switch to the new AOF.
    */
   void force() throws IOException;
 
   /**
-   * Deletes the stored RDB, unless it became an AOF's base snapshot or its transfer can be resumed.
+   * Deletes the stored RDB. The file is kept in two cases: it has become the base snapshot of an
+   * AOF, or a later connection can resume its transfer.
    */
   @Override
   void close() throws IOException;

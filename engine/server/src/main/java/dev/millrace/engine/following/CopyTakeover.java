@@ -91,8 +91,8 @@ final class CopyTakeover {
   }
 
   /**
-   * Starts a rollback; returns false if the link is no longer current. No snapshot of the current
-   * dataset is taken from here on.
+   * Enters the loading state for a rollback, and cancels any running snapshot. No further snapshot
+   * of the current dataset is started. Returns false if the link is no longer current.
    */
   boolean beginGoingBack(MasterLink from, Loading.Kind kind) {
     boolean ours = beginLoading(from, kind, -1);
@@ -116,9 +116,11 @@ final class CopyTakeover {
   }
 
   /**
-   * Discards the dataset immediately. If the following load fails, the server is left empty.
+   * Empties the live dataset to make room for the one about to be loaded. If that load fails, the
+   * server stays empty.
    *
-   * @param nothing an empty dataset, which takes ownership of the old memory
+   * @param nothing an empty dataset to swap with the live one; afterwards it holds the old keys,
+   *     for the caller to free
    */
   boolean empty(MasterLink from, IncomingDataset nothing, long bytes) {
     if (!beginLoading(from, Loading.Kind.BLOCKING, bytes)) {
@@ -174,9 +176,9 @@ final class CopyTakeover {
   }
 
   /**
-   * Marks the dataset as diverged, because the AOF is about to be replaced. {@link #switchTo}
-   * clears that state. While it is set, a promotion starts a new AOF, and a change of master forces
-   * a full sync.
+   * Marks the dataset as diverged, because its AOF is about to be replaced. {@link #switchTo}
+   * removes the mark when it installs the new dataset. The mark matters if the switch is
+   * interrupted: a promotion then starts a new AOF, and a change of master forces a full sync.
    *
    * @return false if the link is no longer current
    */

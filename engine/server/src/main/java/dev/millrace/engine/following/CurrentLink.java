@@ -49,8 +49,8 @@ public final class CurrentLink {
   }
 
   /**
-   * Updates the fsynced offset that is reported to the master. The report is sent promptly if the
-   * master requested an ACK.
+   * Passes the AOF's fsynced offset to the master link, for the next REPLCONF ACK. That ACK is sent
+   * at once if the master is waiting for this fsync.
    */
   void acknowledgeDurable(KeptLog log) {
     MasterLink open = link;

@@ -78,8 +78,9 @@ final class DatasetExchange {
   /**
    * Swaps the live dataset with the incoming one.
    *
-   * @param with the incoming dataset, which takes ownership of the old memory
-   * @param sources its library sources, which must have been validated
+   * @param with the incoming dataset; after the swap it holds the old keys
+   * @param sources the source code of the incoming function libraries, which must have been
+   *     validated
    */
   void exchange(IncomingDataset with, List<byte[]> sources) {
     settle();

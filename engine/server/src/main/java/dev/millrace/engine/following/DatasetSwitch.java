@@ -200,7 +200,8 @@ final class DatasetSwitch {
     }
 
     private Step leaveFormer() throws IOException, InterruptedException {
-      // Recheck the AOF, because a different one may have been started before this switch began.
+      // Check that the AOF to be replaced is still the current one. A different AOF may have been
+      // started before this switch began.
       if (disk.log() == log.former()
           && log.isPossible(change().isFormerComplete())
           && executor.call(() -> takeover.leaveFormer(link))) {

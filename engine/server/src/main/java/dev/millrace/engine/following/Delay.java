@@ -36,7 +36,7 @@ final class Delay implements AutoCloseable {
   private final BooleanSupplier isBaseAwaited;
 
   private @Nullable DelayedApply applying;
-  private @Nullable DelayedApply before; // closed, but may still be reading the AOF
+  private @Nullable DelayedApply before; // the previous applier; may still be reading the AOF
 
   /**
    * Creates the instance with no delay active.
@@ -116,9 +116,11 @@ final class Delay implements AutoCloseable {
   }
 
   /**
-   * Starts or stops the delay to match the configuration. Called when a master link starts.
+   * Turns delayed replication on or off, as {@code repl-apply-delay} requires. Called when a master
+   * link starts.
    *
-   * @param mayBegin whether the dataset matches the replication stream
+   * @param mayBegin whether a delay may start, which requires that the dataset matches the
+   *     replication stream
    */
   void adapt(boolean mayBegin) {
     if (!isOutdated(mayBegin)) {
@@ -151,8 +153,8 @@ final class Delay implements AutoCloseable {
     ApplySchedule schedule = new ApplySchedule(config.replication, known);
     schedule.restore(saved);
     if (schedule.until() < offset) {
-      // The limit predates a dataset replacement or a promotion, and would stop the replica
-      // forever.
+      // The dataset is already past repl-apply-until, so the replica would never apply anything.
+      // Clear the limit: it is left over from before a dataset replacement or a promotion.
       LOG.warn(
           "repl-apply-until {} is lower than the offset of the dataset and has been cleared",
           schedule.until());

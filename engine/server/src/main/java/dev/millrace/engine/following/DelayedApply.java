@@ -80,7 +80,8 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(due); i++) {
       applyNext(due);
       if (isBaseAwaited.getAsBoolean() && isAtSegmentEnd()) {
-        // Pause at this segment boundary, because the pending base snapshot can only start at one.
+        // A base snapshot is waiting, and it can start only while the dataset is at a segment
+        // boundary. Return now to let it start.
         return true;
       }
     }

@@ -8,8 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports replicated commands that fail because of this replica's data. With {@code
- * repl-sync-less}, keys are missing by design, so failures are only counted.
+ * Reports commands from the master that fail on this replica because its data differs. If {@code
+ * repl-sync-less} skipped the full sync, the replica is expected to lack keys, so such failures are
+ * only counted.
  *
  * <p>Runs on: executor thread.
  *

@@ -21,10 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Protects the dataset before a full sync from an unrelated master, one that shares no replication
- * ID with this server (decision 0053). Another server may have taken over the master's address, so
- * this replica may hold the last copy of the data. The full sync is refused while a Sentinel
- * failover is expected. Otherwise the dataset is saved to a file first.
+ * Protects this replica's dataset from a full sync by an unrelated master (decision 0053). A master
+ * is unrelated if it shares no replication ID with this server. For example, another server may
+ * have taken over the master's address, and this replica may hold the last copy of the data.
+ *
+ * <p>If a Sentinel is expected to fail over, the replica refuses the full sync for now. Otherwise
+ * it saves its dataset to a file, and then accepts the full sync.
  *
  * <p>Runs on: the master link thread, which accesses server state through the executor.
  */
@@ -33,8 +35,8 @@ final class FormerDataset {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * The retry delay after a failed save, as a multiple of the time that the save took. It is large
-   * because each attempt may fill the disk.
+   * After a failed save, the next attempt waits this many times as long as the failed one took. The
+   * wait is long because each attempt may fill the disk.
    */
   private static final int PAUSE_FACTOR = 30;
 
@@ -82,7 +84,8 @@ final class FormerDataset {
   boolean isAtRiskFrom(ReplicationId id, @Nullable MasterHistory master)
       throws InterruptedException {
     return executor.call(() -> {
-      // Cluster mode and consensus need no protection, because they verify the master's node ID.
+      // In cluster mode and with consensus, the replica verifies the master's node ID, so it cannot
+      // sync with the wrong server.
       if (keyspace.size() == 0 || config.cluster.enabled.value() || config.consensus.isOn()) {
         return false;
       }
@@ -94,8 +97,9 @@ final class FormerDataset {
   }
 
   /**
-   * Throws to postpone the full sync while a Sentinel is expected to fail over from the unrelated
-   * master.
+   * Postpones a full sync from an unrelated master, to give a Sentinel time to replace that master.
+   *
+   * @throws IOException with the reason, while a failover is still expected
    */
   void awaitFailover(MasterLink link) throws IOException, InterruptedException {
     String refusal = executor.call(() -> lostMaster.refusalOfUnrelated(link));

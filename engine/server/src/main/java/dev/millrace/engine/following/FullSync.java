@@ -113,7 +113,8 @@ final class FullSync implements MasterLink.Copy {
         load(new Kept(rdb, log.draft()), offer.bytes());
       } else {
         if (!isLittle && log.isResumed() && !hasDataset() && terms.beside(offer.bytes(), room)) {
-          // Reply with LOADING during the resumed transfer, just as during the original one.
+          // Enter the loading state now, so that clients get -LOADING during the resumed transfer,
+          // as they did before it was interrupted.
           beginBeside();
         }
         loadStored(log.store(rdb));
@@ -239,8 +240,8 @@ final class FullSync implements MasterLink.Copy {
               "unexpected bytes after the end of the RDB", reader.offset());
         }
       } catch (IOException | RuntimeException | Error e) {
-        // Disconnect now: the link is lost anyway, and the read-ahead thread may be blocked on a
-        // silent master.
+        // The read-ahead thread may be blocked, waiting for data from the master. Close the
+        // connection to unblock it. The failed load would end the connection anyway.
         link.breakOff();
         throw e;
       }
@@ -256,7 +257,8 @@ final class FullSync implements MasterLink.Copy {
     long keys = next.keyspace.size();
     String refusal = emptied ? null : executor.call(() -> lostMaster.refusal(link, keys));
     if (refusal != null) {
-      // Discard the stored RDB, so that the next attempt fetches the master's current data.
+      // Delete the refused RDB. Otherwise the next attempt could resume it, instead of fetching the
+      // master's current data.
       log.reject();
       throw new IOException(refusal);
     }
@@ -300,8 +302,8 @@ final class FullSync implements MasterLink.Copy {
     @Override
     public void taken(long bytes) throws IOException {
       if (!from.isOpen() || link.isClosed()) {
-        // Throw the socket's exception right away, instead of first loading the data that was read
-        // ahead.
+        // The connection is closed. Fail now, as a socket read would, instead of first loading the
+        // data that is still buffered.
         throw new SocketException("Socket closed");
       }
       takeover.progressed(bytes, into.memory.usedBytes());

@@ -52,7 +52,10 @@ final class FullSyncStarter {
     this.partialBase = partialBase;
   }
 
-  /** Starts a non-resumable full sync, without changing server state yet. */
+  /**
+   * Prepares to receive a full sync that cannot be resumed after a disconnect. The live dataset is
+   * not affected yet.
+   */
   MasterLink.Copy begin(CopyOffer offer) throws IOException, InterruptedException {
     notNeededBy(offer.link());
     return begin(offer, executor.call(() -> terms(offer)), null);

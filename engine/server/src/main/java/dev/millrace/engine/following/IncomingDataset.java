@@ -46,7 +46,10 @@ final class IncomingDataset implements AutoCloseable {
     memory.handOver();
   }
 
-  /** Unmaps the current contents: the partially loaded dataset or, after a swap, the old one. */
+  /**
+   * Frees the keys that this object holds. Before a swap, those are the keys loaded so far. After a
+   * swap, they are the server's old dataset.
+   */
   @Override
   public void close() {
     memory.abandon();

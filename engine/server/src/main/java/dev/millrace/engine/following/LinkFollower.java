@@ -60,8 +60,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   @Override
   public MasterLink.Position position(MasterLink from) throws InterruptedException {
     return executor.call(() -> {
-      // A closed link's thread may still get here, after a promotion or while a new link is
-      // running.
+      // Change nothing for a link that is no longer current. Its thread can still call this method
+      // after a promotion, or after a new link has started.
       if (link.is(from)) {
         queue.applyAll();
         position.adaptDelay();
@@ -88,8 +88,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   public MasterLink.@Nullable Position meet(
       MasterLink from, MasterLink.Position here, MasterHistory master) throws InterruptedException {
     MasterLink.Position wanted = rejoin.meet(from, here, master);
-    // Even if Rejoin chose the current position, read it again: a failed rollback may have flushed
-    // the dataset.
+    // If Rejoin returned our position unchanged, compute the position again. A failed rollback may
+    // have flushed the dataset, and we must then ask for a full sync.
     return here.equals(wanted) ? position(from) : wanted;
   }
 

@@ -33,7 +33,8 @@ final class LogReread implements AutoCloseable {
   private final Environment environment;
   private final DiskLog log;
   private final RequestRing requests;
-  // Chunks that have been read. Each buffer's position marks its first unconsumed byte.
+  // Data read from the AOF that has not been applied yet. Each buffer's position is its first
+  // unconsumed byte.
   private final ArrayDeque<ByteBuffer> chunks = new ArrayDeque<>();
   private final ChunkPool pool = new ChunkPool();
 
@@ -129,7 +130,10 @@ final class LogReread implements AutoCloseable {
     end = offset;
   }
 
-  /** The next array-backed chunk, or null if none is available. */
+  /**
+   * Returns the next chunk of AOF data without removing it, or null if none has been read. The
+   * buffer is backed by an array.
+   */
   @Nullable ByteBuffer next() {
     return chunks.peek();
   }

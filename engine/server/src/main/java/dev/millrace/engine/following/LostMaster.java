@@ -8,16 +8,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects a replica's data when its master restarts empty. The master's full sync is refused while
- * a connected Sentinel is expected to fail over. After an explicit REPLICAOF, the full sync is
- * always accepted.
+ * Protects a replica's data when its master restarts with an empty dataset. A full sync would erase
+ * the replica's data too, so the replica refuses it while a connected Sentinel is expected to fail
+ * over. After an explicit REPLICAOF, the full sync is always accepted.
  *
  * <p>Owned by: executor thread.
  */
 final class LostMaster {
   /**
-   * If the ratio of the replica's key count to the master's exceeds this, the master is assumed to
-   * have lost its data.
+   * The master is assumed to have lost its data if the replica has more than {@value} times as many
+   * keys as the master.
    */
   private static final int KEY_LOSS_RATIO = 2;
 
@@ -36,8 +36,9 @@ final class LostMaster {
   }
 
   /**
-   * Registers a Sentinel that promises to fail over within {@code millis} if the master restarts
-   * empty. The promise holds while the Sentinel is connected.
+   * Records that a Sentinel is watching this replica, and will fail over within {@code millis} if
+   * the master restarts without its data. The replica relies on that only while the Sentinel stays
+   * connected.
    */
   void watchedBy(Client client, long millis) {
     sentinel = client.id();

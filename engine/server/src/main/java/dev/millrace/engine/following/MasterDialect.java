@@ -12,10 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects the JSON dialect of a Redis or Valkey master, that is, which JSON module it runs. The
- * dialect is recorded in the base snapshot and applies to all commands after it, so changing it
- * requires a full sync. A Millrace master needs no detection, because its snapshots already record
- * the dialect.
+ * Detects which JSON module a Redis or Valkey master runs. The modules differ in behaviour, and
+ * each variant is called a JSON dialect.
+ *
+ * <p>The replica records the dialect in its base snapshot, and uses it for all commands after that
+ * snapshot. Changing the dialect therefore requires a full sync. A Millrace master needs no
+ * detection, because its snapshots already record the dialect.
  *
  * <p>Runs on: the master link thread.
  */
@@ -43,16 +45,17 @@ public final class MasterDialect {
   /** Determines from a master's HELLO reply which JSON dialect its replication stream uses. */
   public static JsonDialect ofStream(Reply hello, JsonDialect configured) {
     JsonDialect dialect = named(hello, configured);
-    // The master may load a JSON module later. On Redis that can only be RedisJSON; on Valkey it
-    // could also be valkey-json.
+    // A master without a JSON module may load one later. Redis can load only RedisJSON, so assume
+    // our own dialect. Valkey could also load valkey-json, so its dialect stays unknown.
     return dialect == JsonDialect.UNKNOWN && isText(field(hello, "server"), "redis")
         ? JsonDialect.MILLRACE
         : dialect;
   }
 
   /**
-   * Returns the JSON dialect to record in the RDB of a full sync. Forces a full sync if the
-   * master's known dialect differs from the dataset's.
+   * Asks the master for its JSON dialect, and returns the dialect to record in the RDB of a full
+   * sync. If the master's dialect is known and our dataset uses a different one, this method also
+   * forces a full sync.
    */
   JsonDialect beforePsync(MasterLink link, MasterConnection open) throws IOException {
     Reply hello = open.askForHello();
@@ -67,8 +70,8 @@ public final class MasterDialect {
   }
 
   /**
-   * Whether the master's JSON dialect is known, and must therefore be checked against the dataset's
-   * dialect.
+   * Whether we know the master's JSON dialect, from its modules or from our configuration. If so,
+   * it must be compared with the dialect of our dataset.
    */
   boolean isForeign(MasterConnection open) throws IOException {
     return named(open.askForHello(), configured.get()) != JsonDialect.UNKNOWN;

@@ -73,7 +73,8 @@ final class MasterFacts {
       out.field("repl_stuck", 1);
       out.field("repl_stuck_reason", stuckReason);
     }
-    // Every Sentinel, ours or a stock one, reads priority 0 as "never promote".
+    // Report priority 0 if this replica must not be promoted. No Sentinel, whether Millrace's or
+    // Redis's, promotes a replica with that priority.
     out.field("slave_priority", condition.mayBePromoted() ? settings.replicaPriority.value() : 0);
     out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
     out.field("replica_announced", settings.replicaAnnounced.value() ? 1 : 0);
@@ -125,8 +126,9 @@ final class MasterFacts {
   }
 
   /**
-   * Returns the data age in seconds, or -1 if it should not be reported. INFO reports it as {@code
-   * master_link_down_since_seconds}, because Sentinels check that field even when the link is up.
+   * Returns the age of this replica's data in seconds, or -1 if it should not be reported. INFO
+   * shows the age as {@code master_link_down_since_seconds}, even while the link is up. Sentinels
+   * check that field before they promote a replica, so they skip one whose data is too old.
    */
   private long staleSeconds(MasterLink link) {
     long millis = condition.age().stalenessMillis();
@@ -134,8 +136,8 @@ final class MasterFacts {
     if (millis == DataAge.UNKNOWN || (isCurrent && downSeconds(link) < 0)) {
       return -1;
     }
-    // Subtract one sampling period, because even a caught-up replica's data can appear that old.
-    // Cap an unbounded age at the current Unix time.
+    // Subtract the interval between samples, because even a caught-up replica can appear that far
+    // behind. The age may be DataAge.UNBOUNDED, so report at most the time since 1970.
     return Math.clamp(millis - PositionProbe.PERIOD_MILLIS, 0, clockMillis.getAsLong()) / 1000;
   }
 }

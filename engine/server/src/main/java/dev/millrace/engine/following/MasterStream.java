@@ -133,7 +133,8 @@ final class MasterStream implements AutoCloseable {
   private void run(Request request) throws IOException {
     boolean inTransaction = client.transaction().isOpen();
     if (inTransaction && !rereading) {
-      // Validate fully while queuing, because a partial EXEC cannot be undone.
+      // In a transaction, check each command and its options before it is queued. If EXEC failed
+      // halfway, the commands that had already run could not be undone.
       StreamDecoder.requireSupported(request, trial);
     } else if (!Unsupported.isSkipped(request, keyspace.skipped().isAllowed())) {
       StreamDecoder.requireKnown(request);
@@ -144,7 +145,8 @@ final class MasterStream implements AutoCloseable {
     if (unsupported != null) {
       client.reply().truncate(0);
       boolean executed = inTransaction && !client.transaction().isOpen();
-      // JSON.MSET can fail after a partial change, so a retry would give a different result.
+      // Check whether the failed command has changed data, as JSON.MSET can. If so, report it as
+      // partly applied, because running it again would give a different result.
       boolean changed = dispatcher.changesTotal() != changesBefore;
       throw UnsupportedCommandException.ofMaster(unsupported, executed || changed);
     }
@@ -152,7 +154,9 @@ final class MasterStream implements AutoCloseable {
     if (errors > 0) {
       failures.report(request, client.reply(), errors);
       String failed = dispatcher.failedWrite();
-      // A dataset with local writes or skipped keys is expected to differ from the master's.
+      // Record that this replica has lost a write. Do not record it if clients have written to the
+      // replica or keys were skipped, because its data is then expected to differ from the
+      // master's.
       if (failed != null
           && !keyspace.hasLocalWrites()
           && keyspace.skipped().total(SkippedData.Kind.KEYS) == 0) {

@@ -12,8 +12,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries a master before PSYNC. The replica learns the master's replication offset (to compute the
- * data age), its JSON dialect, and whether it shares a replication ID with us.
+ * Queries a master before PSYNC, to learn three things: its replication offset, its JSON dialect,
+ * and whether it shares a replication ID with us. The offset is used to compute the age of our
+ * data.
  *
  * <p>Runs on: the master link thread; the threads of an old and a new link may overlap.
  */
@@ -46,8 +47,9 @@ final class MasterVetting {
   }
 
   /**
-   * Queries the master. If it is unrelated, our dataset is saved now, so that the save does not
-   * hold up the master's snapshot later.
+   * Queries the master. If it shares no replication ID with us, our dataset must be saved before a
+   * full sync replaces it. This method saves it now, because after PSYNC the save would hold up the
+   * transfer of the master's snapshot.
    *
    * @throws IOException with the reason if PSYNC must not be sent yet
    */
@@ -69,8 +71,9 @@ final class MasterVetting {
       latest = findings;
     }
     if (history != null && former.isAtRiskFrom(history.history().id(), history)) {
-      // Await a failover only if the previous and current master are both Millrace. Redis and
-      // Valkey lose their replication IDs even when they restart from an AOF.
+      // The master shares no replication ID with us. That suggests data loss only if the previous
+      // and the current master are both Millrace, so wait for a failover only then. Redis and
+      // Valkey lose their IDs even when they restart from an AOF.
       Findings before = accepted;
       if (findings.isMillrace && before != null && before.isMillrace) {
         former.awaitFailover(link);
@@ -80,8 +83,8 @@ final class MasterVetting {
   }
 
   /**
-   * Called when the master starts a full sync with replication ID {@code id}. Saves our dataset
-   * first if the master is unrelated.
+   * Called when the master starts a full sync with replication ID {@code id}. If the master shares
+   * no replication ID with us, this first saves our dataset to a file.
    *
    * @throws IOException with the reason if the dataset must not be replaced yet
    */
@@ -105,8 +108,9 @@ final class MasterVetting {
   }
 
   /**
-   * Called when the master accepts PSYNC. That proves the master had finished loading, so the
-   * offset sampled in the handshake can be used.
+   * Called when the master accepts PSYNC. Passes the offset that the master reported in the
+   * handshake to {@link AgeWatch}. The offset could not be trusted earlier, because the master
+   * might still have been loading its dataset.
    */
   void accepted(MasterLink link) {
     Findings findings = latest;

@@ -19,20 +19,22 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a partially received base snapshot ({@link PartialBase}) between connections, so that a
- * full sync can resume. At most one is kept (law L7). It is deleted when the master does not resume
- * it, the server is promoted, the AOF is replaced, or the disk is full. It survives a change of
- * master address, because the new master may hold the same snapshot.
+ * full sync can resume. At most one file is kept (law L7).
  *
- * <p>Threads: any master link thread, and a background thread that deletes on the executor's
- * behalf. A semaphore serializes them, because an old link may still be writing when the new one
- * connects.
+ * <p>The file is deleted if the master does not resume the transfer, this server is promoted, the
+ * AOF is replaced, or the disk is full. It is kept when the master's address changes, because the
+ * new master may have the same snapshot.
+ *
+ * <p>Threads: any master link thread, and a background thread that deletes the file for the
+ * executor. A semaphore lets only one of them use the file at a time, because an old link may still
+ * be writing when the new one connects.
  */
 final class PartialBaseKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PartialBaseKeeper.class);
 
   /**
-   * The partial snapshot file and the AOF whose directory contains it. Without an AOF, the file is
-   * anonymous.
+   * The partial snapshot, and the AOF in whose directory it is stored. If there is no AOF, the
+   * snapshot is in an unlinked temporary file.
    */
   private record Kept(PartialBase partial, @Nullable SegmentedLog log) {}
 
@@ -138,12 +140,13 @@ final class PartialBaseKeeper implements AutoCloseable {
   }
 
   /**
-   * Creates an anonymous file for the snapshot. Returns null on failure, because a replica without
-   * an AOF must be able to sync without a usable disk.
+   * Creates an unlinked temporary file for the snapshot, or returns null if that fails. The full
+   * sync then continues without this file, and cannot be resumed. The failure is not fatal, because
+   * a replica that has no AOF must be able to sync even if its disk is unusable.
    */
   private @Nullable PartialBase nameless(BaseIdentity base) {
-    // After a failed write, skip the file for one attempt. The cause may be a disk quota, which the
-    // free-space check cannot detect.
+    // If writing the previous file failed, create no file this time. The write could fail again:
+    // the cause may be a disk quota, which the check for free space cannot detect.
     IOException failure = lastWriteFailure;
     lastWriteFailure = null;
     if (failure == null) {

@@ -76,7 +76,8 @@ final class Rejoin {
       missed = null;
       return new Position(fork.id(), offset, false);
     } catch (IOException | RuntimeException e) {
-      // If the rollback failed because the link was closed, a later link may retry it.
+      // Remember the divergence point, so that the same rollback is not tried again. The exception
+      // is a closed link: the rollback was only interrupted, and a later link may retry it.
       missed = link.isClosed() ? null : fork;
       LOG.warn(
           "this server diverged from its master at offset {} and cannot roll back, so"
@@ -87,11 +88,14 @@ final class Rejoin {
     }
   }
 
-  /** Handles a master that has the same history but a lower offset, so nothing has diverged. */
+  /**
+   * Handles a master that has the same replication history as we do, but a lower offset. If the
+   * master is itself a replica, it may just be lagging, so this returns null to retry later.
+   */
   private static @Nullable Position behind(Position here, MasterHistory past) {
     if (!past.isReplica()) {
-      // The master lost its latest writes but kept its replication ID, so its new writes may
-      // conflict with ours.
+      // The master has lost its latest writes but kept its replication ID. Do not wait for it to
+      // reach our offset, because it would get there with different writes.
       return here;
     }
     LOG.info(
@@ -102,8 +106,8 @@ final class Rejoin {
   }
 
   /**
-   * Returns the replication history that the master with this ID reported, or else a history with
-   * only that ID. May be called from any thread.
+   * Returns the replication history of the master whose current ID is {@code id}. If that master
+   * has not reported its history, the result contains only that ID. May be called from any thread.
    */
   ReplicationHistory historyOf(ReplicationId id) {
     MasterHistory told = master;

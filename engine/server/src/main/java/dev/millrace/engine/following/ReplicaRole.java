@@ -68,8 +68,9 @@ final class ReplicaRole implements Role {
   }
 
   /**
-   * Called when startup finds an AOF. The AOF does not record whether the full sync was skipped, so
-   * that is inferred from {@code repl-sync-less}.
+   * Called when startup finds an AOF. A replica with {@code repl-sync-less} may have skipped its
+   * full sync, but the AOF does not record that. So if the option is on, assume that the dataset
+   * lacks the master's earlier keys.
    */
   void recovered() {
     boolean skipsSync = settings.replSyncLess.value() && !master().equals(ReplicaOf.NO_ONE);
@@ -89,8 +90,9 @@ final class ReplicaRole implements Role {
 
   @Override
   public void handOver(ReplicaOf replica, Consumer<Boolean> answered) {
-    // Disconnect our replicas only after the failover target has replied. With
-    // replica-serve-stale-data no, a disconnected target would refuse our handshake.
+    // Keep our replicas connected until the failover target has replied. The target is one of them.
+    // With "replica-serve-stale-data no", it would reject our handshake as soon as its link to us
+    // is down.
     follow(replica, links.toSuccessor(replica, answered.andThen(_ -> stream.dismissReplicas())));
   }
 

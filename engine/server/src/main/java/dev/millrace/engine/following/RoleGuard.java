@@ -51,8 +51,9 @@ public final class RoleGuard implements Gatekeeper {
         && !command.has(CommandFlag.STALE)) {
       return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
     }
-    // Admin commands are exempt: the replication stream is valid, so backups and Millrace replicas
-    // may keep reading it.
+    // Reject commands if this replica lags too far behind. Admin commands are still allowed, so
+    // that backups and Millrace replicas can keep reading our replication stream, which is late but
+    // correct.
     if (!settings.replicaServeStaleData.value()
         && !command.has(CommandFlag.STALE)
         && !command.has(CommandFlag.ADMIN)

@@ -28,19 +28,19 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>Load the newest base snapshot at or before the divergence point, and replay the AOF up to
- *       that point. This happens alongside the live dataset, or in its place if memory cannot hold
- *       both.
- *   <li>Move the rest of the AOF to separate files.
+ *       that point. The live dataset stays in memory meanwhile, unless there is no room for both.
+ *   <li>Move the writes after that point from the AOF to separate files.
  *   <li>Atomically switch the AOF, replication stream, history and dataset ({@link DatasetSwitch}).
  * </ol>
  *
- * <p>Our own replicas are not served while the master link is down, because the writes after the
- * divergence point will be discarded. Clients read the old dataset, as on a Redis replica that
- * awaits a full sync, and REPLICAOF cancels the rollback. Clients get {@code -LOADING} instead with
- * {@code repl-diskless-load disabled}, or if memory cannot hold two datasets.
+ * <p>During the rollback, clients read the old dataset, as on a Redis replica that awaits a full
+ * sync, and REPLICAOF cancels the rollback. However, clients get {@code -LOADING} if {@code
+ * repl-diskless-load} is disabled, or if memory cannot hold two datasets. Our own replicas are not
+ * served until the master link is up, so that they receive no writes that are about to be
+ * discarded.
  *
- * <p>If the rollback fails before the AOF is changed, a full sync follows. Everything is still
- * intact then, unless the dataset was flushed to free memory.
+ * <p>If the rollback fails before it has changed the AOF, the server falls back to a full sync. The
+ * old dataset is still intact then, unless it was flushed to free memory.
  *
  * <p>Owned by: the master link thread.
  */
@@ -83,8 +83,8 @@ final class Rollback {
   /**
    * Performs the rollback.
    *
-   * @return the new end of the stream: the divergence point, or the last command or transaction
-   *     boundary before it
+   * @return the new replication offset. Normally that is the divergence point. If that point lies
+   *     inside a command or transaction, it is the start of that command or transaction
    * @throws IOException with the reason if the rollback is not possible
    */
   long run(MasterLink link, ForkPoint fork) throws IOException, InterruptedException {
@@ -103,8 +103,9 @@ final class Rollback {
   }
 
   /**
-   * Prevents new base snapshots, because creating one could delete the older one that the rollback
-   * needs. Then waits until the AOF is fully written and idle.
+   * Enters the loading state, and waits until the AOF is fully written and idle. No base snapshot
+   * starts in that state. That matters because a new snapshot could cause the deletion of the older
+   * one that the rollback must load.
    */
   private void begin(MasterLink link, RollbackStart.Terms terms, SegmentedLog log)
       throws IOException, InterruptedException {

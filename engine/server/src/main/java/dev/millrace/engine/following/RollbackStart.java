@@ -80,8 +80,8 @@ final class RollbackStart {
 
   private String refusal() {
     if (!keeper.mayRollBack()) {
-      // With appendonly no, the AOF exists only to serve replicas and is deleted at startup. It
-      // cannot preserve the rolled-back writes.
+      // A rollback keeps the discarded writes in files in the AOF directory. With "appendonly no"
+      // they would be lost, because that AOF only serves replicas and is deleted at startup.
       return "there is no AOF to keep the discarded writes (appendonly is no, or the AOF has failed)";
     }
     if (!condition.matchesHistory()) {

@@ -58,7 +58,10 @@ final class SecondDatasetRoom {
     lacked = true;
   }
 
-  /** Records a successful load, so the next decision again depends only on available memory. */
+  /**
+   * Records that a load succeeded. This undoes {@link #lacked()}, so the next load may again keep
+   * the current dataset if there is enough memory.
+   */
   void sufficed() {
     lacked = false;
   }

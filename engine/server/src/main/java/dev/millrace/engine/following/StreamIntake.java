@@ -34,8 +34,8 @@ public final class StreamIntake implements AutoCloseable {
   private final Request unitBegin = new Request();
   private boolean inTransaction;
 
-  // The database selected at the end of our stream. A SELECT in an unfinished transaction is
-  // tracked separately.
+  // "database" is the database selected at the end of our replication stream. "databaseInUnit" also
+  // includes any SELECT in a transaction that has not been appended yet.
   private int database = UNKNOWN;
   private int databaseInUnit = UNKNOWN;
 

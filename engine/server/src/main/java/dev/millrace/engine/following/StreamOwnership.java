@@ -63,8 +63,8 @@ final class StreamOwnership {
   }
 
   /**
-   * Disconnects our replicas so that they resync, because the stream is about to come from another
-   * server.
+   * Disconnects our replicas, because this server is about to replicate from a new master. They
+   * resync when they reconnect.
    */
   void dismissReplicas() {
     replication.closeReplicas();
@@ -75,8 +75,9 @@ final class StreamOwnership {
     requests.demoted();
     clients.roleChanged();
 
-    // If the server is demoted inside a transaction, the transaction's earlier writes can no longer
-    // be propagated.
+    // The server may become a replica in the middle of a transaction. The writes that the
+    // transaction has already made can then no longer enter the replication stream, so the dataset
+    // has diverged from the stream.
     Effects effects = dataset.effects;
     if (effects.count() > 0) {
       condition.diverged();
@@ -100,11 +101,12 @@ final class StreamOwnership {
     if (!condition.matchesHistory()
         || keyspace.skipped().isAllowed()
         || keyspace.hasLocalWrites()) {
-      // The dataset may differ from what the old replication ID describes, so partial resyncs with
-      // that ID must be refused.
+      // Our dataset may differ from those of the old master's other replicas. Start a history that
+      // omits the old replication ID, so that they get a full sync instead of a partial resync.
       keyspace.localWrites(false);
-      // If promoted inside a transaction, keep its earlier writes out of the old AOF. The new base
-      // snapshot includes them.
+      // The promotion may happen in the middle of a transaction. Do not propagate the writes that
+      // the transaction has already made, because they do not belong in the old AOF. The new base
+      // snapshot will include them.
       dataset.effects.truncate(0);
       startNewHistory();
     } else {
@@ -114,8 +116,8 @@ final class StreamOwnership {
   }
 
   /**
-   * Starts a new replication ID with no predecessors, and replaces the AOF with a snapshot of the
-   * current dataset.
+   * Switches to a new replication ID and forgets all earlier ones, so every replica needs a full
+   * sync. Also replaces the AOF with a snapshot of the current dataset.
    */
   void startNewHistory() {
     replication.history(ReplicationHistory.startingWith(newId()));
@@ -135,7 +137,10 @@ final class StreamOwnership {
     }
   }
 
-  /** Changes the replication IDs, and disconnects replicas so that they resync with the new IDs. */
+  /**
+   * Changes our replication IDs. Also disconnects our replicas, so that they learn the new IDs when
+   * they resync.
+   */
   private void rename(ReplicationHistory changed) {
     replication.history(changed);
     keeper.historyChanged(changed);
@@ -160,8 +165,8 @@ final class StreamOwnership {
   }
 
   /**
-   * The position to send to one of our replicas in PSYNC FAILOVER: our own replication ID and
-   * offset.
+   * Returns our own replication ID and offset. During FAILOVER, we send them in PSYNC to the
+   * replica that is to become the master.
    */
   MasterLink.Position wantedOfReplica() {
     return new MasterLink.Position(replication.history().id(), stream.offset(), false);

@@ -13,14 +13,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Pins a sleeping thread (the "follower") to the CPU core of the thread that is about to wake it
- * (the "waker"). The wake-up is then a context switch instead of an interrupt to an idle core.
+ * (the "waker"). Waking then takes only a context switch, which is faster than sending an interrupt
+ * to an idle core.
  *
- * <p>Pinning respects {@code taskset} and cpusets, even when they change. The follower is only
- * pinned to a core that the waker runs on, and gets the waker's affinity mask when unpinned. A
- * waker confined to one core never pins the follower.
+ * <p>The follower never leaves the cores that {@code taskset} or a cpuset allows, even if those
+ * change. That holds because it is pinned only to a core on which the waker runs, and it gets the
+ * waker's affinity mask when it is unpinned. If the waker may use only one core, it does not pin
+ * the follower at all.
  *
- * <p>A new thread or process inherits its creator's affinity, so the follower is unpinned whenever
- * it constructs a {@link Thread}; see also {@link #releaseCurrentThread}.
+ * <p>A thread or process that the follower creates would inherit the pinning. So the follower is
+ * unpinned whenever it constructs a {@link Thread}; see also {@link #releaseCurrentThread}.
  *
  * <p>Threads: any.
  */
@@ -38,8 +40,9 @@ public final class CoreAffinity {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Unpins a thread when it creates another thread, which would inherit the affinity. {@code
-   * childValue} is the only Java hook that runs in the parent at that point.
+   * Unpins a thread just before it creates another thread, so that the new thread does not inherit
+   * the pinning. This uses an inheritable thread-local, because its {@code childValue} method is
+   * the only hook that Java runs in the creating thread.
    */
   private static final ThreadLocal<@Nullable CoreAffinity> OF_THREAD =
       new InheritableThreadLocal<>() {
@@ -72,7 +75,8 @@ public final class CoreAffinity {
   /**
    * Creates an instance with no thread to pin yet.
    *
-   * @param isAsleep whether the thread to pin is asleep, and so cannot be creating another thread
+   * @param isAsleep whether the thread to pin is asleep. Only a sleeping thread is pinned, because
+   *     a running one might be creating a thread that would inherit the pinning
    */
   public CoreAffinity(BooleanSupplier isAsleep) {
     this.isAsleep = isAsleep;
@@ -80,8 +84,9 @@ public final class CoreAffinity {
 
   /**
    * Unpins the calling thread if it is pinned to a core. Call this before waking a virtual thread.
-   * Waking may start a carrier thread, and carrier threads do not trigger the automatic unpinning,
-   * because they inherit no thread-locals.
+   * The JVM may then start a carrier thread, which would inherit the pinning. The automatic
+   * unpinning in {@link #OF_THREAD} misses that case, because carrier threads inherit no
+   * thread-locals.
    */
   public static void releaseCurrentThread() {
     CoreAffinity own = OF_THREAD.get();
@@ -106,8 +111,8 @@ public final class CoreAffinity {
   }
 
   /**
-   * Tries to pin the registered thread to the caller's core. Returns whether it is now pinned
-   * there.
+   * Tries to pin the thread that called {@link #join} to the CPU core on which the caller is
+   * running. Returns whether that thread is now pinned there.
    */
   public boolean bindHere() {
     if (follower == NO_THREAD) {
@@ -123,8 +128,9 @@ public final class CoreAffinity {
       return false;
     }
     int before = core;
-    // Set core before checking isAsleep. If the sleeper wakes after the check, its release() then
-    // waits for this monitor.
+    // Set "core" before checking isAsleep. The follower may wake up right after the check and call
+    // release(). It then sees that it is being pinned, and waits for this lock before it unpins
+    // itself.
     core = here;
     if (isAsleep.getAsBoolean()) {
       if (readMask(NO_THREAD) && coresInMask() > 1 && writeMask(only(here))) {
@@ -162,9 +168,9 @@ public final class CoreAffinity {
   }
 
   /**
-   * Unpins the registered thread and gives it the current affinity mask of the thread that last
-   * pinned it. This is needed because Linux does not widen an explicitly set affinity when the
-   * cpuset grows.
+   * Unpins the thread that called {@link #join}, and lets it use any cores that were added to the
+   * process's cpuset. Linux does not do that for a thread whose affinity was set explicitly. So
+   * this method copies the current affinity mask from the thread that last did the pinning.
    */
   public synchronized void refresh() {
     release();

@@ -30,8 +30,8 @@ public final class Doorbell {
   /** How the thread sleeps. */
   enum Mechanism {
     /**
-     * Calls futex directly. Parking adds a mutex and a system call, which cost 10 % of a request's
-     * time at light load.
+     * Makes the futex system call directly. Java's {@code LockSupport.park} would add a mutex and
+     * another system call, which cost 10 % of a request's time at light load.
      */
     FUTEX,
     PARK
@@ -100,7 +100,9 @@ public final class Doorbell {
    * Wakes the sleeping thread, if any. The caller's earlier writes are visible to the woken thread.
    */
   public void ring() {
-    // The caller's last store may be a release store, which could be reordered with the next read.
+    // Make the caller's work visible before checking whether the thread is asleep. The caller may
+    // have published the work with a release store, which the CPU could delay until after the
+    // check. The wake-up would then be lost.
     VarHandle.fullFence();
     if (isAsleep() && STATE.compareAndSet(state, 0L, ASLEEP, AWAKE)) {
       if (mechanism == Mechanism.FUTEX) {

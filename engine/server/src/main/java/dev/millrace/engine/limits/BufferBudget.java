@@ -1,19 +1,19 @@
 package dev.millrace.engine.limits;
 
 /**
- * The total memory budget for all clients' unread replies and queued requests. This memory is
- * excluded from {@code maxmemory}, so that slow clients do not cause key eviction.
+ * Limits the memory that all clients together may use for unread replies and queued requests. This
+ * memory does not count toward {@code maxmemory}, so that slow clients do not cause key eviction.
  *
- * @param holdBytes total above which clients with unread replies are paused
- * @param closeBytes total above which clients are disconnected; the largest client does not count
- *     toward it
+ * @param holdBytes if the total exceeds this, clients with unread replies are paused
+ * @param closeBytes if the total without the largest client exceeds this, clients are disconnected
  */
 record BufferBudget(long holdBytes, long closeBytes) {
   private static final long HOLD_BYTES_MIN = 64L << 20;
   private static final long CLOSE_BYTES_MIN = 256L << 20;
 
   /**
-   * The client buffer limit used when {@code maxmemory} is small, if the machine has enough memory.
+   * Client buffers may use this much memory even if {@code maxmemory} is lower, provided that the
+   * machine has enough.
    */
   private static final long SMALL_SERVER_BYTES = 1L << 30;
 

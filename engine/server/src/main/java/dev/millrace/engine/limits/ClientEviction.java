@@ -24,16 +24,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks client memory and closes the largest clients when the total exceeds {@code
- * maxmemory-clients} or, if that is unset, the {@link BufferBudget}. Replicas and {@code CLIENT
- * NO-EVICT} clients are exempt.
+ * Tracks the memory of clients, and closes the largest ones when the total is too high. The limit
+ * is {@code maxmemory-clients} if that is set, and otherwise the {@link BufferBudget}. Replicas and
+ * {@code CLIENT NO-EVICT} clients are exempt.
  *
- * <p><em>Buffered</em> memory means unread replies, plus requests that wait behind unread replies
- * or a blocked command. Only the remaining client memory counts toward {@code maxmemory}.
+ * <p>A client's <em>buffered</em> memory is its unread replies, plus the requests that queue up
+ * while the client is blocked or not reading. Buffered memory does not count toward {@code
+ * maxmemory}; all other client memory does.
  *
  * <p>If {@code maxmemory} or {@code maxmemory-clients} is set, a client is measured after each
- * executor loop iteration in which it got a reply. All clients are also measured ten times a
- * second, because the executor does not see a partial request grow. If neither is set, only
+ * executor loop iteration in which it got a reply. That misses a large request that is still
+ * arriving, so all clients are also measured ten times a second. If neither directive is set, only
  * buffered memory is measured, once a second.
  *
  * <p>Owned by: executor thread.
@@ -57,8 +58,8 @@ final class ClientEviction implements Periodic {
   private long budgetMaxmemory;
 
   /**
-   * The clients that got a reply in the last executor loop iteration. Their measured memory still
-   * includes their request batch.
+   * The clients that got a reply in the last executor loop iteration. They were measured before
+   * their request batches were released, so {@link #countAgain} measures them again.
    */
   private final List<Client> answered = new ArrayList<>();
 
@@ -90,8 +91,9 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Returns the client buffer limits, recomputed if {@code maxmemory} has changed. That cannot wait
-   * for the next timer tick, because each client could buffer 64 MB by then.
+   * Returns the limits on client buffers, and first recomputes them if {@code maxmemory} has
+   * changed. Recomputing them at the next timer tick would be too late, because each client could
+   * buffer 64 MB by then.
    */
   private BufferBudget budget() {
     long maxmemory = config.memory.maxmemory.value();
@@ -142,11 +144,11 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Measures the most recently answered clients again. Their request batches have since been
-   * released, and should not cause key eviction.
+   * Measures the clients in {@link #answered} again. Their last measurement includes request
+   * batches that have since been released, and keys should not be evicted for that memory.
    *
-   * @return the client memory that counts toward {@code maxmemory}, excluding the current batch of
-   *     {@code running} up to a size limit
+   * @return the client memory that counts toward {@code maxmemory}. Up to {@link
+   *     #UNDER_WAY_BYTES_MAX} of the batch that {@code running} is executing are left out
    */
   long countAgain(@Nullable Client running) {
     countAnswered();
@@ -243,8 +245,9 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Closes the largest clients until the {@link BufferBudget} is met. The largest remaining client
-   * does not count toward the total, because the per-client limits may exceed the budget.
+   * Closes clients, largest first, until their buffers fit in the {@link BufferBudget}. The largest
+   * client that stays open is left out of the total, because the per-client limits may allow one
+   * client to use more than the whole budget.
    */
   private void evictForBudget() {
     long closeBytes = budget().closeBytes();

@@ -6,8 +6,9 @@ import dev.millrace.engine.pipeline.Gatekeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checks that may reject a command, in evaluation order. They run before every command, so each
- * has its own field: the JIT compiler inlines such calls, but not calls through a list.
+ * Runs the checks that may reject a command, in order. The checks are separate fields instead of a
+ * list, so that the JIT compiler can inline the calls. That matters because they run before every
+ * command.
  */
 final class Guards implements Gatekeeper {
   private final RoleGuard role;

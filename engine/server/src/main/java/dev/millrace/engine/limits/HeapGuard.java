@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * and scripts. When the heap is nearly full, commands that add such state are rejected. If it fills
  * further, new connections are rejected too.
  *
- * <p>Only a GC reveals the size of the live data, so this class requests a GC when usage is high
- * enough that one is imminent anyway.
+ * <p>Heap usage includes garbage, so this class triggers a GC to measure the live data. It does so
+ * only when usage is so high that the JVM would soon run a GC anyway.
  *
  * <p>Owned by: executor thread.
  */
@@ -35,14 +35,19 @@ final class HeapGuard implements Gatekeeper, Periodic {
       "OOM command not allowed when the server's heap is nearly full.";
 
   /**
-   * Heap usage thresholds. CHECK triggers a GC; HIGH and CRITICAL apply to the usage after that GC.
+   * Thresholds of heap usage. At CHECK, this class triggers a GC. If usage after the GC is at least
+   * HIGH, commands that add heap state are rejected. If it is at least CRITICAL, so are new
+   * connections.
    */
   private static final int CHECK_PERCENT = 80;
 
   private static final int HIGH_PERCENT = 70;
   private static final int CRITICAL_PERCENT = 85;
 
-  /** Rate-limits the GCs, each of which takes a fraction of a second on a nearly full heap. */
+  /**
+   * The minimum time between the GCs that this class triggers while the heap is nearly full. Each
+   * of them takes a fraction of a second.
+   */
   private static final long RECHECK_MILLIS = 10_000;
 
   /** Full names of the commands that retain heap state, in addition to the blocking commands. */
@@ -73,7 +78,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
 
   @Override
   public @Nullable String refusal(Command command, Asked asked) {
-    // Always allow a blocked command to resume, because that frees its blocking state.
+    // A blocked command may always resume, because finishing it frees heap memory.
     if (room == Room.ENOUGH || asked == Asked.TO_RESUME) {
       return null;
     }

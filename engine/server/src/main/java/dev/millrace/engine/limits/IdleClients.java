@@ -9,15 +9,16 @@ import dev.millrace.engine.pipeline.Periodic;
 import java.util.List;
 
 /**
- * Closes idle connections after {@code timeout} seconds, and connections on which client and server
- * are deadlocked at {@code client-query-buffer-limit}.
+ * Closes connections that have been idle for {@code timeout} seconds, and connections that are
+ * deadlocked. In a deadlock, the client reads no replies until it has sent all its requests, while
+ * the server has stopped reading requests at {@code client-query-buffer-limit}.
  *
  * <p>Owned by: executor thread.
  */
 final class IdleClients implements Periodic {
   /**
-   * How long a client may be idle at the query buffer limit before it counts as deadlocked. A
-   * client that keeps reading replies is only throttled.
+   * A client counts as deadlocked if it is over {@code client-query-buffer-limit} and has read no
+   * replies for this long. A client that keeps reading is slowed down, but not closed.
    */
   private static final long DEADLOCK_MILLIS = 5_000;
 

@@ -88,8 +88,9 @@ public final class Limits {
         new WriteGuard(
             storage.keeper()::obstacleToWrites,
             storage::lastSaveForbidsWrites,
-            // With consensus, the in-sync replica set replaces min-replicas-to-write, even while
-            // replicas reconnect to a new leader.
+            // Ignore min-replicas-to-write with consensus, because writes wait for the in-sync
+            // replicas instead. The directive must not reject writes while replicas reconnect to a
+            // new leader.
             config.consensus.isOn() ? _ -> null : minReplicas::refusal,
             dataset.clock);
     fitness =
@@ -163,7 +164,8 @@ public final class Limits {
   }
 
   /**
-   * The background task that continues key eviction after a command's eviction time limit ran out.
+   * The background task that finishes evicting keys. A command evicts keys only for a limited time,
+   * and leaves the rest to this task.
    */
   public Slice keyEviction() {
     return memory;

@@ -42,8 +42,8 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
    * Creates the guard for {@code dataset}.
    *
    * @param streamHasRoom whether AOF writes and replicas are keeping up (law L7)
-   * @param isSnapshotCongested whether a running snapshot has no buffer space for the keys that
-   *     would be evicted (law L7)
+   * @param isSnapshotCongested whether the buffer of a running snapshot is full. Eviction then
+   *     waits, because the snapshot may have to save a key before it is evicted (law L7)
    * @param whenEvicted propagates the evictions before the command's own writes
    */
   MemoryGuard(
@@ -102,8 +102,8 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   }
 
   /**
-   * Tells the keyspace its current share of {@code maxmemory}, so that it can defer work that would
-   * exceed the share.
+   * Tells the keyspace how much of {@code maxmemory} it may use, so that it can postpone work that
+   * would need more.
    */
   @Override
   public void tick(long nowMillis) {
@@ -111,8 +111,9 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   }
 
   /**
-   * Continues an unfinished eviction in the background. A new eviction is started only by a
-   * command, so that the client gets tracking invalidations before the reply.
+   * Continues an unfinished eviction in the background. This task never starts an eviction itself.
+   * That is left to the next command, so that a client with CLIENT TRACKING gets the invalidation
+   * messages before the command's reply.
    */
   @Override
   public boolean run(long nowMillis) {

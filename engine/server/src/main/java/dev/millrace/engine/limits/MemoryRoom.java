@@ -8,8 +8,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes how much of {@code maxmemory} is left for the keyspace. It subtracts the replication
- * backlog, scripts, and the client memory that {@link BufferBudget} does not cover.
+ * Computes how much of {@code maxmemory} is left for the keyspace after the replication backlog,
+ * scripts and clients. Unread replies and queued requests are not subtracted, because they have
+ * their own limit, the {@link BufferBudget}.
  *
  * <p>Owned by: executor thread.
  */
@@ -45,8 +46,8 @@ final class MemoryRoom {
   }
 
   /**
-   * The memory available to the keyspace, after measuring client memory again. The request batch of
-   * the {@code running} client is not counted.
+   * Like {@link #bytes}, but first updates the measurement of client memory. The requests that the
+   * {@code running} client is executing are not counted.
    */
   long bytesWhile(@Nullable Client running) {
     return beside(clients.countAgain(running));

@@ -7,20 +7,26 @@ import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pubsub.Outbox;
 
 /**
- * Decides when to pause a client until it reads its replies (law L7). Normally the client's own
- * output limit applies. A much lower limit applies while all clients together have too many unread
- * replies. A client with no unread replies is never paused, because one application thread may be
- * using several connections in turn.
+ * Decides when to stop running a client's commands until it reads its replies (law L7). Normally
+ * that happens at the client's own output limit. While all clients together have too many unread
+ * replies, a much lower limit applies.
+ *
+ * <p>A client that has read all its replies is never paused. Its application may use several
+ * connections from one thread, and read from the others only after this one has replied.
  *
  * <p>Owned by: executor thread.
  */
 final class UnreadReplies implements OutputBound {
-  /** The per-client limit on unread replies while the total across clients is too high. */
+  /**
+   * While all clients together have too many unread replies, a client is paused once its own unread
+   * replies exceed this size.
+   */
   static final long CROWDED_BYTES = 1 << 20;
 
   /**
-   * The limit on unread replies for clients that also receive push messages. It leaves headroom,
-   * because push messages cannot be paused and an overflow closes the client.
+   * A client that also receives push messages is paused once its unread replies exceed this size.
+   * That leaves half of its output buffer for the messages, which keep coming during the pause. If
+   * the buffer overflowed, the client would be closed.
    */
   static final long BESIDE_MESSAGES_BYTES = Outbox.NORMAL_BYTES_MAX / 2;
 

@@ -51,7 +51,10 @@ final class Acceptor {
     this.thread = environment.newThread("accept-" + port(), this::run);
   }
 
-  /** Starts the thread. While {@code hasRoom} is false, clients wait in the kernel's backlog. */
+  /**
+   * Starts accepting connections on a new thread. While {@code hasRoom} is false, the thread
+   * accepts none, and new clients wait in the kernel's listen backlog.
+   */
   static Acceptor start(
       Environment environment,
       Listener listener,
@@ -98,8 +101,8 @@ final class Acceptor {
   }
 
   /**
-   * Closes the listening socket. Synchronized so that {@link #close} cannot interrupt a descriptor
-   * that was already closed and reused.
+   * Closes the listening socket. The lock keeps {@link #close} from using the file descriptor
+   * afterwards, when its number may already belong to another socket.
    */
   private synchronized void closeListener() {
     closed = true;

@@ -12,10 +12,10 @@ final class Backoff {
   private long restUntil;
 
   /**
-   * Creates an instance that is not backing off.
+   * Creates an instance that allows the optimisation. A single wasted attempt after a long
+   * successful period does not suspend it, so one GC pause or slow command has no effect.
    *
-   * @param lossNanosMax the most time that one wasted attempt is charged. A single loss after a
-   *     long period without losses is forgiven, so one GC pause or slow command causes no backoff
+   * @param lossNanosMax the maximum time that counts as lost for one attempt
    */
   Backoff(int restPerLoss, long lossNanosMax, long now) {
     this.restPerLoss = restPerLoss;

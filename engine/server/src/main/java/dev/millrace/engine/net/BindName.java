@@ -63,8 +63,8 @@ public record BindName(String text, List<String> all) {
   }
 
   /**
-   * Whether this IPv6 wildcard also accepts IPv4 clients although {@code bind} lists no IPv4
-   * address. Redis would not accept them.
+   * Whether this is the IPv6 wildcard and {@code bind} lists no IPv4 address. Millrace then still
+   * accepts IPv4 clients on this socket, whereas Redis would not.
    */
   boolean addsIpv4() {
     return isIpv6Wildcard() && !listsIpv4();
@@ -85,10 +85,10 @@ public record BindName(String text, List<String> all) {
   }
 
   /**
-   * Whether a failure to listen on this address can be ignored. The address must be optional, and
-   * either absent from this host or covered by an earlier {@code bind} entry. A port held by
-   * another server is always an error, because clients would reach different servers on different
-   * addresses.
+   * Whether the server may continue after it failed to listen on this address. The address must be
+   * marked as optional. In addition, either this host does not have the address, or an earlier
+   * {@code bind} entry already covers it. If another server holds the port, the failure is never
+   * ignored: clients would reach one server or the other, depending on the address they use.
    */
   public boolean maySkip() {
     if (!text.startsWith("-")) {

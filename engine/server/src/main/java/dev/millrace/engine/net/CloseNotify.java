@@ -8,8 +8,8 @@ import javax.net.ssl.SSLEngine;
 
 /**
  * Treats a client's TLS close_notify as a half-close, so that the client still gets its replies. By
- * default, a close_notify also closes the output: in Java's engine with TLS 1.2, and in Netty's
- * engine with every version.
+ * default, a TLS engine stops sending once it receives close_notify. Java's engine does that with
+ * TLS 1.2, and Netty's engine with every TLS version.
  *
  * <p>Stateless and thread-safe.
  */
@@ -42,16 +42,17 @@ final class CloseNotify {
    */
   static void keepOutputOpen(SSLEngine engine) {
     if (engine instanceof ReferenceCountedOpenSslEngine netty) {
-      // BoringSSL can write after a close_notify, but Netty closes both directions and has no
-      // option to prevent it. This flag makes Netty assume that it has already handled the
-      // shutdown.
+      // Netty closes both directions when a close_notify arrives, although BoringSSL could keep
+      // writing. There is no option to prevent that. So set the private flag that tells Netty it
+      // has already handled the close_notify.
       Netty.RECEIVED_SHUTDOWN.set(netty, true);
     }
   }
 
   /**
-   * Whether a TLS record is an alert. An alert ends the input and must not be passed to the engine.
-   * Only TLS 1.2 alerts are detected, because TLS 1.3 disguises them as data.
+   * Whether a TLS record is an alert, such as close_notify. The caller must treat an alert as the
+   * end of the input, and must not pass it to the engine, which would close the output too. This
+   * detects only TLS 1.2 alerts, because in TLS 1.3 they have the same record type as data.
    */
   static boolean isAlert(byte recordType) {
     return recordType == ALERT_RECORD;

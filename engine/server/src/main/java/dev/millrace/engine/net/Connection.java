@@ -25,21 +25,24 @@ public final class Connection implements ReplySink {
   /** The number of outstanding bytes at which {@link #isWritable} becomes false. */
   public static final long WRITABLE_BYTES = 1 << 20;
 
-  /** What this connection's current request batch is waiting for on the executor. */
+  /**
+   * The reason why the executor has not yet finished this connection's current batch of requests.
+   */
   public enum Wait {
     /** Waiting for its turn, or for server-side work such as SAVE or disk I/O. */
     SERVER,
 
     /**
-     * Waiting for the client to read its replies. A pipelining client may not read until it has
-     * sent all its requests.
+     * The executor is waiting for the client to read its replies. The event loop must keep reading
+     * requests meanwhile, because a pipelining client might read nothing until it has sent them
+     * all.
      */
     READER,
 
     /**
-     * Waiting for an event that may never occur: data for a blocking command, or the end of a
-     * client pause. As in Redis, EOF from the client cancels the waiting command and all later
-     * ones. Detecting the EOF requires reading all data sent before it.
+     * A command is waiting for an event that may never occur, such as data for BLPOP or the end of
+     * a client pause. As in Redis, EOF from the client cancels that command and all later ones. The
+     * event loop must keep reading meanwhile, because it sees the EOF only after all earlier data.
      */
     EVENT
   }
@@ -91,7 +94,7 @@ public final class Connection implements ReplySink {
     if (address == null) {
       return unixName;
     }
-    // Netty's class takes long to load, and only IPv6 needs it.
+    // Use Netty's NetUtil only for IPv6 addresses, because that class is slow to load.
     return address.getAddress() instanceof Inet6Address ipv6
         ? "[" + NetUtil.toAddressString(ipv6) + "]:" + address.getPort()
         : address.getAddress().getHostAddress() + ":" + address.getPort();
@@ -157,8 +160,8 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * The memory queued by {@link #send} and {@link #write} and not yet written to the socket. A
-   * buffer counts in full until its last byte is written.
+   * The size of the output that {@link #send} and {@link #write} have queued and that is still
+   * waiting for the socket. A partly written buffer counts with its full size.
    */
   public long bytesOutstanding() {
     return outstanding.get();
@@ -180,8 +183,8 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Whether input is being buffered because the client is blocked or not reading its replies. Stays
-   * true until that input is consumed. May be stale.
+   * Whether requests may be piling up because the client is blocked or is not reading its replies.
+   * The result stays true until the buffered requests have been consumed. It may be stale.
    */
   public boolean isReadingAhead() {
     return wait != Wait.SERVER || intake.requests().aheadBytes() > 0;
@@ -198,8 +201,9 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Returns the time since the last socket read or write, or 0 if there was traffic since the
-   * previous call. It may overestimate by up to the interval between calls. Executor thread only.
+   * Returns how long the socket has had no traffic; 0 if there was some since the previous call.
+   * Traffic is noticed only when this method is called, so the result may be too high by up to the
+   * interval between calls. Executor thread only.
    */
   public long quietMillis(long nowMillis) {
     long traffic = bytesRead.getOpaque() + bytesSent.getOpaque();
@@ -315,8 +319,9 @@ public final class Connection implements ReplySink {
   public void waitFor(Wait what) {
     if (wait != what) {
       wait = what;
-      // The event loop writes its state, then reads wait. We write wait, then read its state, so at
-      // least one side sees the other's update.
+      // Notify the event loop if it must react to the change. This thread writes "wait" and then
+      // reads the Intake's state. The event loop writes that state and then reads "wait". So if
+      // both change at once, at least one thread sees the other's write.
       if (what != Wait.SERVER && intake.dependsOnWait()) {
         mailbox.run(intake::advance);
       }

@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * A thread pool for TLS handshake steps, ordered to waste no work under overload. Handshakes in
- * progress run first. New handshakes run in LIFO order, because with FIFO every client could time
- * out before its turn.
+ * A thread pool that runs the steps of TLS handshakes. Under overload, it prefers the handshakes
+ * that are most likely to complete. Those already in progress run first. Among new handshakes, the
+ * newest runs first: in arrival order, every client could time out before its turn.
  *
  * <p>The queue holds at most one step per handshake (law L7).
  *
@@ -23,7 +23,10 @@ final class HandshakeThreads {
   private static final int THREADS_MAX = 8;
   static final int STORM_STEPS = 256;
 
-  /** The stage of a handshake, in ascending priority. */
+  /**
+   * Whether the server has already answered the client in a handshake. Answered handshakes run
+   * first; the order of the constants defines that priority.
+   */
   enum Progress {
     UNANSWERED,
     ANSWERED
@@ -92,7 +95,8 @@ final class HandshakeThreads {
    */
   Step submit(Progress progress, Consumer<TlsBuffers.Buffer> work) {
     Step step = new Step(progress, work);
-    // Refresh the load state, which may still be STORM if cancellations emptied the queue.
+    // Update the load state before adding to the queue. If all queued steps were cancelled, the
+    // queue is empty but the state may still be STORM.
     Load _ = load();
     threads.execute(step);
     return step;

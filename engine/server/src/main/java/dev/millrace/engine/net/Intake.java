@@ -16,9 +16,11 @@ import org.slf4j.LoggerFactory;
  * The event loop's side of one connection: decides when to read, passes request batches to the
  * {@link RequestSink}, writes replies, and handles closing.
  *
- * <p>Normally, reading stops once the next batch is full (law L7). If the executor is waiting on a
- * client ({@link Wait}), stopping could deadlock, so reading continues up to {@code
- * client-query-buffer-limit}. For the same reason, input that will never run is read and discarded.
+ * <p>Normally, reading stops once the next batch is full (law L7). That could deadlock while the
+ * client is blocked or is not reading its replies ({@link Wait}). For example, a pipelining client
+ * might read nothing until it has sent all its requests. In those states, reading continues up to
+ * {@code client-query-buffer-limit}. For the same reason, requests that will never run are still
+ * read, and then discarded.
  *
  * <p>Owned by: the connection's event loop.
  */
@@ -204,8 +206,8 @@ final class Intake implements Endpoint {
     if (now != input) {
       input = now;
     }
-    // Read the wait state only after writing "input", so that no update is missed; see
-    // Connection.waitFor.
+    // Write "input" first and read the wait state second. Connection.waitFor accesses them in the
+    // opposite order, so at least one of the two threads sees the other's change.
     Wait wait = connection.waitsFor();
     if (now == Input.OVER_LIMIT && wait == Wait.EVENT) {
       closeForInputLimit("behind a blocked or paused command");
@@ -231,8 +233,8 @@ final class Intake implements Endpoint {
     if (requests.ignoresInput()) {
       return true;
     }
-    // For an unauthenticated client, keep reading only after it has hung up, in order to reach the
-    // EOF.
+    // Do not buffer extra requests for an unauthenticated client. The exception is a client that
+    // has hung up, because we must read its remaining data to reach the EOF.
     return wait != Wait.SERVER && (!connection.restricted() || peer != Peer.SENDING);
   }
 
@@ -296,7 +298,7 @@ final class Intake implements Endpoint {
 
   void flush() {
     flushPending = false;
-    // Run any afterReplies() callbacks that are already at the head of the queue.
+    // Reporting 0 sent bytes runs the afterReplies() actions that have no replies left to wait for.
     unsent.sent(0);
     link.send();
   }
@@ -317,8 +319,8 @@ final class Intake implements Endpoint {
     requests.discard();
     if (closing == Closing.NO) {
       closing = Closing.AFTER_REPLIES;
-      // Go through the mailbox, because that flushes the output even if this is called during a
-      // socket poll.
+      // Run this as a mailbox task, because the mailbox flushes the output after its tasks. A
+      // direct call during a socket poll would not be followed by a flush.
       mailbox.run(() -> {
         afterReplies(link::close);
         advance();
@@ -384,10 +386,12 @@ final class Intake implements Endpoint {
   }
 
   /**
-   * Handles EOF from the client. Commands already received still run, because many clients
-   * disconnect without waiting for replies. Execution stops at the first blocked or paused command.
-   * A half-closed client may still be reading, so it stays connected, subject to all limits, until
-   * its replies are sent.
+   * Handles EOF from the client. The commands that have already arrived still run, because many
+   * clients disconnect without waiting for replies. If one of them blocks or is paused, it and all
+   * later ones are dropped.
+   *
+   * <p>The client may have closed only its sending side and still be reading. So the connection
+   * stays open until the replies are sent, and all client limits still apply to it.
    *
    * @return false if the executor's queue is full
    */
@@ -413,8 +417,8 @@ final class Intake implements Endpoint {
       server.forget(connection);
     }
     if (!requests.hasUnfinished() && connection.isOpen()) {
-      // Output limits no longer apply to a disconnected client, so do not buffer: send what the
-      // socket accepts now, then close.
+      // Send what the socket accepts now, and drop the rest. The executor already treats this
+      // client as disconnected, so no output limit would apply to replies that we kept buffered.
       link.send();
       link.close();
     }

@@ -98,8 +98,8 @@ final class LoopMailbox {
     if (offering.staysAwake() || !queue.isEmpty()) {
       return Wait.NEVER;
     }
-    // Clear the flag before the last queue check, so that a producer that enqueues after the check
-    // wakes the loop.
+    // Clear "attended" first, and then check the queue once more. A thread that adds a message
+    // after this check sees the cleared flag and wakes the loop.
     attended.set(false);
     if (!queue.isEmpty()) {
       return Wait.NEVER;
@@ -204,7 +204,10 @@ final class LoopMailbox {
     batches.clear();
   }
 
-  /** Releases queued messages after the loop has stopped. Producers call this, one at a time. */
+  /**
+   * Frees the queued messages after the event loop has stopped. Any thread that adds a message
+   * after that point has to free it itself, so this method is synchronized.
+   */
   private synchronized void drainAfterStop() {
     attended.set(false);
     Object message;
@@ -219,7 +222,7 @@ final class LoopMailbox {
         case RequestBatch batch -> giveBatch(batch);
 
         default -> {
-          // Drop the task, because its socket is closed.
+          // Other tasks need not run, because all sockets are closed by now.
         }
       }
     }

@@ -46,8 +46,9 @@ public final class NetworkServer {
   private static final int REFUSAL_DESCRIPTORS = 32;
 
   /**
-   * Maximum number of accepted sockets waiting for an event loop. These are not counted as clients
-   * yet, so they use reserved descriptors.
+   * The maximum number of accepted sockets that may wait for an event loop to pick them up. The
+   * limit on client connections does not cover them yet, so their file descriptors come out of the
+   * reserve.
    */
   private static final int UNCOUNTED_MAX = 16;
 
@@ -230,9 +231,7 @@ public final class NetworkServer {
     return transport.kind().text();
   }
 
-  /**
-   * Whether clients that connect from now on must authenticate: see {@link Connection#restricted}.
-   */
+  /** Sets whether new clients must authenticate; see {@link Connection#restricted}. */
   public void restrictNewConnections(boolean restricted) {
     restrictNew = restricted;
   }
@@ -257,8 +256,8 @@ public final class NetworkServer {
   }
 
   /**
-   * Sets whether the executor may be woken on an event loop's CPU core ({@code executor-affinity});
-   * see {@link Offering}.
+   * Sets {@code executor-affinity}: whether an event loop may move the executor to its own CPU core
+   * when it wakes the executor. See {@link Offering}.
    */
   public void lendCores(boolean on) {
     lendsCores = on;
@@ -339,9 +338,10 @@ public final class NetworkServer {
   }
 
   /**
-   * Closes all sockets and stops the event loops. Disconnects are still reported to the {@link
-   * RequestSink}, but are dropped if it is full. The executor may return its batches later. Does
-   * nothing if already stopped, for example after a failed {@link #start}.
+   * Closes all sockets and stops the event loops. Each disconnect is reported to the {@link
+   * RequestSink}, unless the sink is full. The executor may still return request batches after this
+   * call. Does nothing if the server has already stopped, for example after a failed {@link
+   * #start}.
    */
   public void stop() {
     if (stopped) {

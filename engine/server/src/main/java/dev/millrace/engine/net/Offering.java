@@ -7,58 +7,63 @@ import java.util.function.LongSupplier;
 
 /**
  * Passes one event loop's request batches to the executor, and wakes the executor once per socket
- * poll. No request is delayed to wait for others (decision 0009).
+ * poll. A request is never delayed in order to batch it with later ones (decision 0009).
  *
- * <p>At light load, the loop "lends" its CPU core: the executor is woken on that core, which is
- * faster than waking an idle one. Lending is suspended if the loop gets its core back late, due to
- * a busy executor or a competing process. With a few fast clients, the loop busy-polls between
- * requests instead ({@link Polling}).
+ * <p>At light load, the loop "lends" its CPU core: it makes the executor wake up on that core,
+ * which is faster than waking an idle core. A busy executor or another process may then keep the
+ * core for too long. In that case the loop stops lending for a while.
+ *
+ * <p>If a few clients send requests in quick succession, the loop does not lend its core, but
+ * busy-polls between the requests ({@link Polling}).
  *
  * <p>Owned by: its event loop.
  */
 final class Offering {
   /**
-   * The executor is woken before the poll ends once this many request and reply bytes are pending;
-   * see also {@link #pendingCommandsMax}. Reply size is estimated from the client's last reply.
+   * Normally the executor is woken at the end of a socket poll. It is woken earlier once the queued
+   * requests and their expected replies reach this size; see also {@link #pendingCommandsMax}. A
+   * reply is expected to be as large as the client's previous one.
    */
   private static final int PENDING_BYTES_MAX = 64 * 1024;
 
   /**
-   * The most commands for which the executor is woken on the event loop's core. Running more takes
-   * longer than waking another core.
+   * The event loop lends its CPU core to the executor only if at most this many commands are
+   * queued. Running more commands would take longer than waking another core.
    */
   static final int COMMANDS_ON_THIS_CORE = 63;
 
   /**
-   * After a poll with many commands, the executor is kept off the event loop's core for this long.
-   * Otherwise the occasional small poll under heavy load would keep pulling the executor off its
-   * own core.
+   * After a socket poll that found many commands, the event loop does not lend its CPU core for
+   * this long. Even under heavy load, some polls find few commands, and each of them would
+   * otherwise pull the executor off its own core.
    */
   static final long AFTER_LARGE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
-   * How long the executor may use the event loop's core before the time counts as lost. Roughly one
-   * cross-core round trip on a virtual machine.
+   * The event loop expects to get its CPU core back within this time after lending it to the
+   * executor. Any extra time counts as lost. The value is roughly the cost of not lending: one
+   * round trip between two cores on a virtual machine.
    */
   private static final long LOAN_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   /**
-   * Backoff factor for sharing the event loop's core with the executor. It limits the time lost
-   * waiting for the core to 0.5 %.
+   * If the event loop gets its CPU core back late, it stops lending the core for this many times
+   * the delay. So it loses at most 0.5 % of its time to such delays.
    */
   private static final int REST_PER_LOSS = 200;
 
   /**
-   * Cap on the time counted as lost in one hand-off. It equals the time slice that Linux gives a
-   * competing process.
+   * The most time that counts as lost when the event loop gets its CPU core back late. It equals
+   * the time slice that Linux gives another process on that core.
    */
   private static final long LOSS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(3);
 
   private final Environment environment;
 
   /**
-   * Wakes the executor before the poll ends once this many commands are pending. An early start
-   * pays off only if the executor has its own core.
+   * Once this many commands are queued, the executor is woken without waiting for the end of the
+   * socket poll. That helps only if the executor has its own core, so the number is much higher on
+   * one or two cores.
    */
   private final int pendingCommandsMax;
 
@@ -138,7 +143,8 @@ final class Offering {
     rate.polled(firstRequestAt, clientsInPoll);
     long nanos = pollNanos.getAsLong();
     boolean isLarge = pendingCommands > COMMANDS_ON_THIS_CORE || largePollAt == firstRequestAt;
-    // With a deep pipeline or a large value, a wake-up is cheaper than busy-polling.
+    // Do not busy-poll for a deep pipeline or a large value. Sleeping and being woken is cheaper
+    // then.
     boolean polls =
         !isLarge && rate.areFewAndQuick(nanos) && polling.begin(firstRequestAt, now + nanos);
     if (polls) {

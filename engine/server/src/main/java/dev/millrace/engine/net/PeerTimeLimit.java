@@ -3,9 +3,10 @@ package dev.millrace.engine.net;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The timeout for a TLS handshake's peer. In a reconnect storm, the clients' machines are
- * overloaded too. With a fixed timeout, all clients could time out and retry forever. The timeout
- * is therefore extended while slow peers are seen to make progress.
+ * Decides how long a TLS handshake may wait for the client. When very many clients reconnect at
+ * once, their machines are overloaded too and respond slowly. With a fixed timeout, they could all
+ * time out and retry forever. So the timeout is extended as long as slow clients do eventually
+ * respond.
  *
  * <p>Threads: any.
  */
@@ -20,7 +21,10 @@ final class PeerTimeLimit {
     extendedUntilNanos = nowNanos;
   }
 
-  /** Records that a peer completed a handshake flight after {@code waitedNanos}. */
+  /**
+   * Records that a client sent its next handshake messages after the server had waited {@code
+   * waitedNanos}. A long wait extends the timeout for all clients.
+   */
   void progressed(long waitedNanos, long nowNanos) {
     if (waitedNanos >= SLOW_NANOS) {
       extendedUntilNanos = nowNanos + USUAL_NANOS;

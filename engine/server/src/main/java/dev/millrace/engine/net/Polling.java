@@ -3,13 +3,15 @@ package dev.millrace.engine.net;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether an event loop busy-polls after a request, waiting for the reply and the next
- * request. An executor on another core then busy-polls too. This helps when a few clients send
- * requests back to back, because wake-ups then dominate latency.
+ * Decides whether an event loop busy-polls after a request, instead of sleeping. It polls first for
+ * the executor's reply, and then for the client's next request. If the executor runs on another
+ * core, it busy-polls too. This helps when a few clients send requests back to back, because waking
+ * threads is then most of the latency.
  *
- * <p>Polling wastes CPU if nothing arrives. On a contended core it also adds latency, because a
- * yielding thread waits longer than a woken one. After an unsuccessful poll, polling is therefore
- * suspended for {@value #REST_PER_LOSS} times the time lost.
+ * <p>Polling wastes CPU time if nothing arrives. It also adds latency if other threads need the
+ * core: a polling thread yields to them, and gets the core back later than a woken thread would. So
+ * after an unsuccessful attempt, polling is suspended for {@value #REST_PER_LOSS} times the time
+ * lost.
  *
  * <p>Owned by: one event loop.
  */
@@ -23,8 +25,9 @@ final class Polling {
     FOR_REPLY,
     FOR_REQUEST,
     /**
-     * Polling timed out before the reply arrived. The further wait also counts as lost time,
-     * because the polling executor may have yielded its core.
+     * The event loop gave up polling before the executor replied. The time until the reply arrives
+     * also counts as lost, because polling may have caused the delay: the executor may have yielded
+     * its core while it polled.
      */
     REPLY_LATE
   }

@@ -5,8 +5,9 @@ import dev.millrace.engine.memory.Region;
 import java.util.ArrayDeque;
 
 /**
- * Buffers a client's input while one of its commands is waiting. The input is not decoded yet:
- * decoding builds an index on the Java heap, which for short commands is larger than the input.
+ * Buffers a client's further requests while one of its commands is waiting. They are kept as raw
+ * bytes to save memory. Decoding would build an index on the Java heap, and for short commands that
+ * index is larger than the commands themselves.
  *
  * <p>Owned by: the connection's event loop. Any thread may call {@link #bytes}.
  */

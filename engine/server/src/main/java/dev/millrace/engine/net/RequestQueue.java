@@ -36,8 +36,9 @@ final class RequestQueue {
   private enum Decoding {
     CURRENT,
     /**
-     * Decoding waits for the in-flight batch, which may be an AUTH that lifts the size limits on
-     * later requests.
+     * Decoding is paused until the executor has run the current batch. The client is
+     * unauthenticated, so low request size limits apply, but that batch may be the AUTH that lifts
+     * them.
      */
     POSTPONED,
     /** Input is ignored, because of a protocol error or because the connection is closing. */
@@ -198,8 +199,8 @@ final class RequestQueue {
     }
   }
 
-  // The getters below may be called from any thread. Their results are approximate, because the
-  // batch may have just passed to the executor or another connection.
+  // The getters below may be called from any thread, but their results are approximate. While they
+  // read the batch being filled, it may move on to the executor or be reused by another connection.
 
   /** The number of bytes queued behind the in-flight batch. */
   long bytes() {

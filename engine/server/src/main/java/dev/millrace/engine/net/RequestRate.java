@@ -7,13 +7,16 @@ package dev.millrace.engine.net;
  * <p>Owned by: one event loop.
  */
 final class RequestRate {
-  /** Caps each sample, so that an idle client does not mask the active ones. */
+  /**
+   * Longer intervals are counted as this value, so that one mostly idle client cannot dominate the
+   * averages.
+   */
   private static final long NANOS_MAX = 20_000_000;
 
   /**
-   * The most active clients for which busy-polling pays off. With more, each wake-up finds enough
-   * work to amortize its cost. The limit is much lower on two cores, where polling threads compete
-   * with local clients.
+   * Busy-polling is used only with up to this many active clients. With more clients, each wake-up
+   * handles many requests, so its cost hardly matters. The limit is much lower on two cores, where
+   * polling takes CPU time from clients on the same machine.
    */
   private static final int CLIENTS_POLLED_FOR = NetworkServer.CORES > 2 ? 16 : 3;
 
@@ -38,8 +41,9 @@ final class RequestRate {
   }
 
   /**
-   * Whether there are few clients and the next request is likely within {@code nanos}. Assumes that
-   * busy-polling roughly halves the interval between requests.
+   * Whether busy-polling is worthwhile: few clients are active, and the next request is likely to
+   * arrive within {@code nanos}. The measured interval between requests may be twice that long,
+   * because busy-polling roughly halves it.
    */
   boolean areFewAndQuick(long nanos) {
     return betweenArrivals < 2 * nanos

@@ -15,10 +15,18 @@ public interface RequestSink {
   /** Wakes the executor for all offered batches: one system call for many clients. */
   void offered();
 
-  /** Like {@link #offered}, but lets the executor run on the caller's core before returning. */
+  /**
+   * Like {@link #offered}, but wakes the executor on the caller's CPU core and yields that core to
+   * it.
+   */
   void offeredOnThisCore();
 
-  /** Hints that more batches are likely before the given {@link System#nanoTime}. */
+  /**
+   * Tells the executor that more batches are likely to arrive soon, so that it can busy-poll
+   * instead of sleeping.
+   *
+   * @param untilNanos when to stop expecting them, on the {@link System#nanoTime} clock
+   */
   void expectMore(long untilNanos);
 
   /** Reports a new client. To reject it, reply with an error and close it. */

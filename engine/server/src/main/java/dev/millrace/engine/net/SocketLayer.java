@@ -7,8 +7,8 @@ import java.net.Socket;
 @FunctionalInterface
 public interface SocketLayer {
   /**
-   * Wraps a connected socket. To disconnect immediately, close the underlying socket. The returned
-   * socket need not be closed, and closing it may block.
+   * Adds this layer to a connected socket. To disconnect, close the original socket, which takes
+   * effect immediately. Closing the returned socket is unnecessary and may block.
    *
    * @param connected a connected socket with its timeouts set
    * @return the socket to read and write

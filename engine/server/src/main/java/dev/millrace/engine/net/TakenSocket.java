@@ -68,7 +68,7 @@ public final class TakenSocket implements AutoCloseable {
     return write(buffer.flip());
   }
 
-  /** Sends a copy of some bytes, in the manner of {@link #writeFile}. */
+  /** Like {@link #writeFile}, but copies the bytes from an array instead of a file. */
   public CompletableFuture<Long> writeBytes(byte[] bytes, int offset, int length) {
     return write(buffer().put(bytes, offset, Math.min(length, COPY_BYTES)).flip());
   }
@@ -99,7 +99,10 @@ public final class TakenSocket implements AutoCloseable {
     return done;
   }
 
-  /** Returns write access to the connection. A second call does nothing. */
+  /**
+   * Gives the socket back to its connection, which may then write again. A second call does
+   * nothing.
+   */
   @Override
   public void close() {
     if (closed) {

@@ -70,8 +70,8 @@ final class TlsLink implements Link, Endpoint {
       return;
     }
     if (inputEnded && progress == Progress.UNANSWERED) {
-      // The peer has hung up and cannot complete the handshake, so do not spend CPU time on a
-      // signature.
+      // The client hung up before our first reply, so it cannot complete the handshake. Fail now,
+      // and save the CPU time for signing that reply.
       fail(HandshakeFailures.HUNG_UP);
       return;
     }

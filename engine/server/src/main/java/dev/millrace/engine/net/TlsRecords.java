@@ -37,7 +37,10 @@ final class TlsRecords {
   private @Nullable Buffer input;
   private @Nullable Buffer output;
 
-  /** The end of the input that the handshake thread may read. */
+  /**
+   * The handshake thread reads {@link #input} only up to this position, because the event loop may
+   * be appending after it.
+   */
   private int stepEnd;
 
   TlsRecords(Supplier<SSLEngine> engines, TlsBuffers buffers) {
@@ -85,9 +88,10 @@ final class TlsRecords {
   boolean step(Buffer scratch) throws SSLException {
     boolean progressed = false;
     while (true) {
-      // After any progress, call the engine once without input. BoringSSL reports the end of the
-      // handshake one call late. Given input, that call would also decrypt the client's first
-      // request.
+      // After each call that made progress, call the engine once with no input. BoringSSL reports
+      // that the handshake has finished only on the following call. If that call had input, it
+      // would also decrypt the client's first request, which must not happen during a handshake
+      // step.
       SSLEngineResult result = unwrap(progressed ? 0 : stepEnd, scratch);
       if (result.getStatus() == Status.CLOSED) {
         throw new SSLException(HandshakeFailures.HUNG_UP);
@@ -130,7 +134,8 @@ final class TlsRecords {
       open =
           result.getStatus() != Status.CLOSED
               && (result.bytesProduced() > 0 || !CloseNotify.wasReceived(engine()));
-      // A key update or a renegotiation has to be answered.
+      // The record may have been a TLS key update or renegotiation, so let the engine respond to
+      // it.
       HandshakeStatus status = result.getHandshakeStatus();
       progress = (open && respond(status) != status) || result.bytesConsumed() > 0;
       if (result.bytesProduced() > 0) {

@@ -46,7 +46,8 @@ final class UnixSocketFile {
 
   private static boolean isListenedOn(Path path) throws IOException {
     try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-      // A blocking connect would wait for a stalled server whose backlog is full.
+      // Connect without blocking. A blocking connect would hang if the other server is stalled and
+      // its listen backlog is full.
       probe.configureBlocking(false);
       probe.connect(UnixDomainSocketAddress.of(path));
       return true;

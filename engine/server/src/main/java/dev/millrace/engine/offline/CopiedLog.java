@@ -31,10 +31,14 @@ public final class CopiedLog {
   private CopiedLog() {}
 
   /**
-   * Returns the manifest with two additions, where needed. The first is the {@link StockBarrier}.
-   * The second is an empty final segment, which proves that the previous segment was fsynced. A
-   * copied AOF has no checksum metadata, so startup would otherwise suspect a run of zeros in the
-   * last segment of being corrupt.
+   * Returns the manifest with up to two additions.
+   *
+   * <p>The {@link StockBarrier} is added if Redis would load the AOF incorrectly. It makes Redis
+   * refuse the manifest.
+   *
+   * <p>An empty final segment is added if the last segment contains a suspicious run of zeros. A
+   * copied AOF has no checksum metadata, so startup would suspect those zeros of being corruption.
+   * The empty segment tells startup that the segment before it was fsynced.
    */
   public static Manifest completed(SegmentStore store, Manifest listed) throws IOException {
     CopiedLog log = new CopiedLog();

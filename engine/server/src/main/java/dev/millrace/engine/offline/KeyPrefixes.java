@@ -32,8 +32,9 @@ public final class KeyPrefixes {
   private static final boolean[] SEPARATORS = setOf(":|{}");
 
   /**
-   * Fallback separators, for names that contain none of {@link #SEPARATORS}. These characters also
-   * occur inside IDs, so the pattern ends at the first ID.
+   * The separators for key names that contain none of {@link #SEPARATORS}. These characters also
+   * occur inside IDs, such as UUIDs, so we cannot tell where an ID ends. Everything from the first
+   * ID on therefore becomes one {@code *}.
    */
   private static final boolean[] WEAK_SEPARATORS = setOf("/._-#");
 
@@ -53,13 +54,14 @@ public final class KeyPrefixes {
     long visits;
 
     /**
-     * Whether this node had too many children, so that new name parts under it count as {@code *}.
+     * True once this node has had too many children. From then on, a name part that has no child
+     * node yet is counted as {@code *}.
      */
     boolean folded;
 
     /**
-     * Whether this node's children are the final parts of key names. If so, its own counters are
-     * for the pattern that ends in {@code *}.
+     * True if this node's children are the last parts of key names, such as {@code cart} in {@code
+     * user:7:cart}. The node itself then counts the keys whose last part is replaced by {@code *}.
      */
     final boolean holdsEnds;
 
@@ -78,8 +80,8 @@ public final class KeyPrefixes {
   }
 
   /**
-   * Returns the counters of the pattern that a key belongs to. The caller must update them before
-   * the next call.
+   * Returns the counters of the pattern that a key belongs to. The caller must update them right
+   * away, because the next call may merge them into another pattern.
    */
   public long[] countersOf(long address, int length) {
     int kept = Math.min(length, NAME_BYTES_MAX);
@@ -90,8 +92,9 @@ public final class KeyPrefixes {
       node.visits++;
       int end = find(weak ? WEAK_SEPARATORS : SEPARATORS, from, kept);
       if (end == kept) {
-        // Keep final name parts under a separate node. Otherwise many keys like user:ada would
-        // collapse user:stats:* into user:*:*.
+        // This is the last part of the name. Such parts go under a separate node, so that they do
+        // not count toward this node's limit on children. Otherwise many keys like user:ada would
+        // exceed that limit, and turn the pattern user:stats:* into user:*:*.
         Node ends = ends(node);
         Node last = kept == length ? word(ends, from, end, end) : null;
         return sumsOf(last != null ? last : ends);
@@ -128,8 +131,8 @@ public final class KeyPrefixes {
       if (child.sums != null) {
         target.accept(path + "*", child);
       }
-      // Keep the final part only if an ID precedes it: user:7:cart becomes user:*:cart, but
-      // user:ada becomes user:*.
+      // Show the last part of a name only if the pattern already has a wildcard. So user:7:cart is
+      // reported as user:*:cart, but user:ada as user:*.
       child.children.forEach(
           (word, leaf) -> target.accept(path + (path.contains("*") ? text(word) : "*"), leaf));
     });
@@ -156,8 +159,9 @@ public final class KeyPrefixes {
   }
 
   /**
-   * Whether a name part looks like an ID; v2 and i18n do not. Parts with a glob character count as
-   * IDs, because a pattern cannot contain them literally.
+   * Whether a part of a key name looks like an ID: it starts with a digit, has more than two
+   * digits, or is very long. So {@code v2} and {@code i18n} are not IDs. A part with a glob
+   * character also counts as an ID, because a pattern cannot contain that character literally.
    */
   private boolean isId(int from, int end) {
     int digits = 0;
@@ -187,8 +191,8 @@ public final class KeyPrefixes {
   }
 
   /**
-   * Merges a node's literal children into {@code *}, except for those that are prefixes of many
-   * keys.
+   * Reduces a node's children by merging them into the wildcard {@code *}. A child keeps its own
+   * name only if at least {@code keptVisits} keys have passed through it and it has IDs below it.
    */
   private void fold(Node node, long keptVisits) {
     node.folded = true;
@@ -232,8 +236,8 @@ public final class KeyPrefixes {
       add(from, sumsOf(into));
     }
     from.children.forEach((label, child) -> adopt(into, label, child));
-    // A name part may be literal in one subtree but counted under * in the other. Merge such parts
-    // into *, or their counts would be too low.
+    // One subtree may have counted a name part under its own name, while the other counted it under
+    // *. The count under that name would now be too low, so merge the named parts into * as well.
     if (from.folded || into.folded || into.children.size() > WORDS_MAX) {
       fold(into, Long.MAX_VALUE);
     }

@@ -21,11 +21,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Finds the keys and commands that the selected keys depend on, so that restoring a few keys does
- * not load the whole dataset. A multi-key command creates a dependency: for example, the target of
- * a RENAME depends on all earlier writes to the source. Dependencies point back in time, so the
- * replication stream is read backwards, one part at a time. Key names are matched in every
- * database, which covers MOVE, COPY and SWAPDB.
+ * Finds the keys and commands that are needed to restore some selected keys, so that the whole
+ * dataset need not be loaded. A multi-key command makes one key depend on another. For example,
+ * after {@code RENAME a b}, restoring b needs all earlier writes to a.
+ *
+ * <p>A key depends only on earlier commands, so the replication stream is read backwards, one part
+ * at a time. Keys are matched by name in all databases, because MOVE, COPY and SWAPDB carry them
+ * from one database to another.
  *
  * <p>Owned by: one thread.
  */
@@ -100,8 +102,9 @@ final class NeededKeys {
   }
 
   /**
-   * Whether a command may access keys that it does not declare. Scripts count, because masters
-   * before Redis 7 can replicate them verbatim.
+   * Whether a command may access keys that are not among its key arguments. That is true of SORT
+   * with a pattern, and of scripts. Scripts can occur in the replication stream, because a master
+   * older than Redis 7 may send a script instead of its writes.
    */
   private static boolean usesUndeclaredKeys(Command command, Request request) {
     if (command.fullName().equals("sort")) {
@@ -124,12 +127,17 @@ final class NeededKeys {
             && offset <= neededUpTo.getOrDefault(Memory.view(address, length), -1L));
   }
 
-  /** The names of the unknown commands that were left out. */
+  /**
+   * The names of the commands that {@link #filter} skipped because this server does not know them.
+   */
   Set<String> skippedCommands() {
     return skipped;
   }
 
-  /** Replays only the needed commands from one part of the replication stream. */
+  /**
+   * Replays one part of the replication stream, skipping the commands that the selected keys do not
+   * depend on.
+   */
   void filter(long start, MemorySegment bytes, ReplayTarget target) throws IOException {
     try (Arena arena = Arena.ofShared()) {
       MemorySegment kept = arena.allocate(Math.min(bytes.byteSize(), 4L << 20));
@@ -161,7 +169,8 @@ final class NeededKeys {
 
   private boolean isNeeded(Request request, long offset) {
     if (request.command() instanceof Command command) {
-      // MULTI and EXEC can be dropped, because the replayed stream never ends inside a transaction.
+      // This skips MULTI and EXEC. They are not needed, because the replay never stops in the
+      // middle of a transaction.
       return ON_ALL.contains(command.fullName())
           || usesUndeclaredKeys(command, request)
           || KeyFinder.find(command.called(request), request, 0).stream()

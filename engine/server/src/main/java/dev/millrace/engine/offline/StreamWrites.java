@@ -34,8 +34,8 @@ public final class StreamWrites implements AutoCloseable {
   private long offset;
   private int database = UNKNOWN_DATABASE;
 
-  // Each key is charged for the bytes up to the next key, so that each key of an MSET is charged
-  // for its own value.
+  // The last key found, which has not been reported yet. A key's share of the command's bytes
+  // extends up to the next key, so that each key of an MSET gets the bytes of its own value.
   private int pendingKey;
   private long pendingAddress;
 

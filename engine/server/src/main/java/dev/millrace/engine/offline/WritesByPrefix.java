@@ -14,7 +14,10 @@ import java.util.stream.Stream;
 public final class WritesByPrefix implements StreamWrites.Visitor {
   private final KeyPrefixes prefixes = new KeyPrefixes(2);
 
-  /** The exact write and byte counts for one name. The name holds one char per byte. */
+  /**
+   * The exact number of writes and written bytes for one name, such as a key pattern. Each char of
+   * the name stands for one byte.
+   */
   public record Row(String name, long writes, long bytes) {}
 
   @Override

@@ -11,8 +11,8 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs commands on behalf of the server, between client commands. They have all the usual side
- * effects: they are propagated, and clients watching their keys are notified.
+ * Lets a plugin run commands itself, between the commands of clients. These commands have all the
+ * usual side effects: they are propagated, and clients that watch the affected keys are notified.
  *
  * <p>Runs on: executor thread.
  */

@@ -29,14 +29,16 @@ public interface ShardRole {
   String describe();
 
   /**
-   * Adds a follower to this leader's cluster, if the follower does not know any other node yet.
+   * Called on the leader to add a follower to the Redis Cluster. Does nothing if the follower
+   * already knows another cluster node.
    *
    * @param hosts the follower's host names or addresses, in order of preference
    */
   void invite(String follower, List<String> hosts);
 
   /**
-   * Whether the follower may take over this leader's slots; also true if the leader has no slots.
+   * Called on the leader: whether the given follower may take over the leader's hash slots. Always
+   * true if the leader has no slots.
    */
   boolean isReplica(String follower);
 

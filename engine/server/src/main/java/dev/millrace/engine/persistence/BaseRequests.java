@@ -49,7 +49,10 @@ public final class BaseRequests implements Slice {
 
   private static final Set<Cause> FOR_BASE = EnumSet.range(Cause.FIRST_BASE, Cause.FULL_SYNC);
 
-  /** Causes that the server triggers itself; they do not cancel the retry delay after a failure. */
+  /**
+   * The causes for which the server makes a request on its own. After a failure, such requests wait
+   * for the retry delay. A request with any other cause ends that delay.
+   */
   private static final Set<Cause> AUTOMATIC = EnumSet.range(Cause.FAILURE, Cause.GROWTH);
 
   /** The dataset state that determines whether a base snapshot may start. */
@@ -71,8 +74,8 @@ public final class BaseRequests implements Slice {
   /**
    * Creates an empty queue.
    *
-   * @param atRest opens the location for a standalone base snapshot, used when there is no
-   *     persistent AOF
+   * @param atRest opens the directory to which BGREWRITEAOF writes its snapshot if the server has
+   *     no persistent AOF
    */
   BaseRequests(
       LogKeeper keeper,
@@ -140,8 +143,8 @@ public final class BaseRequests implements Slice {
       return false;
     }
     add(Cause.PROMOTION);
-    // Cancel any running snapshot. It could take minutes, and writes are blocked until the AOF is
-    // recreated.
+    // Cancel any running snapshot instead of waiting for it. It could take minutes, and client
+    // writes are blocked until the new AOF exists.
     snapshots.cancel();
     keeper.detach("the promoted dataset is not what it holds");
     return true;
@@ -187,8 +190,8 @@ public final class BaseRequests implements Slice {
   }
 
   /**
-   * Whether a queued base snapshot is ready to start. A delayed replica may still have to reach a
-   * segment boundary first.
+   * Whether a base snapshot has been requested and should start now. On a delayed replica, it
+   * actually starts only once the dataset has reached the end of an AOF segment.
    */
   public boolean isBaseDue() {
     if (queue.isEmpty() || isClosed || !isBaseQueued() || !bases.canBegin()) {
@@ -250,8 +253,8 @@ public final class BaseRequests implements Slice {
 
   private void replaceLog(boolean mayRetry) {
     if (has(Cause.FAILURE) && !keeper.isNeededByClients()) {
-      // Only replicas need this AOF, so move it to memory. Otherwise the failing disk would soon
-      // stall client writes.
+      // The disk is failing, but this AOF only serves replicas. Replace it with an AOF in memory,
+      // because the disk would otherwise soon stall client writes.
       if (mayRetry || !disk.require().isInMemory()) {
         maker.start(Purpose.REPLICAS, "its disk is failing", this::ended);
       }
@@ -280,15 +283,16 @@ public final class BaseRequests implements Slice {
   }
 
   /**
-   * Called after an attempt to recreate a failed AOF. The retry delay applies even after a success,
-   * because the new AOF may fail again immediately.
+   * Called after an attempt to recreate a failed AOF. Starts the retry delay even if the attempt
+   * succeeded. The new AOF may fail at once, and must not be recreated in a tight loop.
    */
   private void recoveryEnded(Result result) {
     ended(result != Result.FAILED && has(Cause.PROMOTION));
   }
 
   /**
-   * Whether another promotion changed the replication history while the new AOF was being written.
+   * Whether this server was promoted a second time while the AOF for the first promotion was being
+   * written. That AOF then has an outdated replication history, and must be recreated again.
    */
   private boolean isPromotedAgain() {
     return dataset.position.history().validUpTo(disk.require().history().id()) < 0;
@@ -340,8 +344,8 @@ public final class BaseRequests implements Slice {
 
     @Override
     public void failed(String reason) {
-      // Skip the retry delay if a promotion cancelled the snapshot, because writes are blocked
-      // until the AOF is recreated.
+      // Wait before the next attempt, unless a promotion has cancelled this snapshot. After a
+      // promotion the AOF must be recreated at once, because client writes are blocked until then.
       if (!has(Cause.PROMOTION)) {
         retry.start(monotonicMillis.getAsLong());
       }

@@ -1,17 +1,18 @@
 package dev.millrace.engine.persistence;
 
 /**
- * Decides when to rewrite the AOF by writing a new base snapshot. As in Redis, a rewrite is due
- * when the data that a restart must read has grown by the given percentage since the last rewrite
- * ended. It is due earlier if disk space would run out first. Has no side effects.
+ * Decides when to rewrite the AOF, that is, when to write a new base snapshot. As in Redis, a
+ * rewrite is due once the AOF has grown by a given percentage since the last rewrite ended. Only
+ * the files that a restart would read count toward that size. A rewrite is due earlier if disk
+ * space would run out first. Has no side effects.
  *
  * @param percentage {@code auto-aof-rewrite-percentage}; 0 for never
  * @param minBytes {@code auto-aof-rewrite-min-size}
  */
 record BaseRule(long percentage, long minBytes) {
   /**
-   * Low disk space triggers a rewrite only if the segments exceed 1/LEAST_PART of the expected
-   * snapshot size.
+   * When disk space is low, a rewrite is worthwhile only if it frees enough. The segments that it
+   * replaces must be larger than the expected snapshot size divided by this number.
    */
   private static final int LEAST_PART = 8;
 
@@ -35,8 +36,9 @@ record BaseRule(long percentage, long minBytes) {
         && (totalBytes - rewrittenBytes) * 100 >= percentage * Math.max(1, rewrittenBytes)) {
       return true;
     }
-    // Rewrite early if disk space is running low. The new snapshot must fit next to the old one.
-    // Writes during the rewrite need space too, so reserve twice the size of the current segments.
+    // Rewrite early if disk space is running low, while a new snapshot still fits next to the old
+    // one. Clients keep writing during the rewrite. So start once the space that the new snapshot
+    // would leave free is less than twice the size of the current segments.
     long nextBaseBytes = Math.min(totalBytes, datasetBytes);
     long leftBytes = roomBytes - nextBaseBytes;
     return leftBytes > 0 && leftBytes < 2 * logBytes && logBytes > nextBaseBytes / LEAST_PART;

@@ -114,7 +114,7 @@ public final class Bases {
     return isUnderWay() && !standalone;
   }
 
-  /** Whether any base snapshot is being written, including a {@link #takeApart standalone} one. */
+  /** Whether a base snapshot is being written, either for the live AOF or by {@link #takeApart}. */
   public boolean isUnderWay() {
     return taking && !cancelled;
   }
@@ -154,9 +154,10 @@ public final class Bases {
   }
 
   /**
-   * Returns the database selected in the replication stream at a base snapshot's offset. Only the
-   * latest snapshot taken since startup is remembered. For others, the result is {@link
-   * #UNKNOWN_DATABASE} and the caller must read the RDB file.
+   * Returns the database that the replication stream had selected when the base snapshot at this
+   * offset was taken. This is known only for the latest snapshot that this process took. For any
+   * other, the result is {@link #UNKNOWN_DATABASE}, and the caller must read the number from the
+   * RDB file.
    */
   public int databaseAt(long offset) {
     RdbHeader.ReplicationPoint point = lastPoint;

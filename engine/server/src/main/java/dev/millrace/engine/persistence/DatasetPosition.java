@@ -63,8 +63,8 @@ public final class DatasetPosition {
   }
 
   /**
-   * Makes the dataset's offset follow a delayed replica's progress. Pass null to follow the end of
-   * the replication stream again.
+   * Makes {@link #offset} return the offset that a delayed replica has applied. Pass null to make
+   * it return the end of the replication stream again.
    */
   public void trail(@Nullable Applied applied) {
     delayed = applied;
@@ -89,8 +89,9 @@ public final class DatasetPosition {
   }
 
   /**
-   * Whether a base snapshot may be taken now. The dataset must match its offset, and an AOF segment
-   * must be able to end there.
+   * Whether a base snapshot may be taken now. The dataset must match its replication offset. Also,
+   * a new AOF segment must start at the snapshot's offset, so a delayed replica has to be at the
+   * end of a segment.
    */
   public boolean mayTakeBase() {
     return mayBeSaved() && (delayed == null || delayed.isAtSegmentEnd());

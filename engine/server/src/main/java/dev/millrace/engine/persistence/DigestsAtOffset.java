@@ -95,7 +95,8 @@ public final class DigestsAtOffset {
    * @param part the digest partition whose keys should also be listed; -1 for none
    */
   public void request(long offset, int part, Listener listener) {
-    // Dropping abandoned requests limits the queue to one per client (law L7).
+    // First drop the requests that no client is waiting for any more. The queue then holds at most
+    // one request per client (law L7).
     removeAbandoned();
     waiting.add(new Wanted(offset, part, listener));
     next = Math.min(next, offset);

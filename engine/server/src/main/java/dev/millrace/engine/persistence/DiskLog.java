@@ -38,7 +38,8 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   private final DurableListener durableListener;
   private volatile FailureListener failureListener = (state, why) -> {};
 
-  // open() publishes log before journal, so a thread that sees the journal also sees the log.
+  // open() sets the field "log" before "journal", so a thread that sees the new journal also sees
+  // its AOF.
   private volatile @Nullable SegmentedLog log;
   private volatile @Nullable Journal journal;
   private volatile @Nullable ReplicationHistory historyOfNextJournal;
@@ -96,8 +97,9 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Starts appending to the given AOF. The in-memory backlog must still contain that AOF's end
-   * offset, and any previous AOF must have ended at that offset.
+   * Starts appending the replication stream to the given AOF, from the offset at which that AOF
+   * ends. The in-memory backlog must still hold the stream from that offset on. Any previous AOF
+   * must have ended at the same offset.
    *
    * @throws IOException if the segment cannot be opened
    */
@@ -114,32 +116,31 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Sets the replication IDs that the next {@link Journal} records first, in case it starts too
-   * late to see the ID change event.
+   * Remembers changed replication IDs, so that the next {@link Journal} can record them when it
+   * starts. A running journal learns of the change from an event, but one that starts later would
+   * miss that event.
    */
   void historyOfNextJournal(@Nullable ReplicationHistory history) {
     historyOfNextJournal = history;
   }
 
   /**
-   * Records that Redis, if it loaded this AOF, would apply the segment at this offset to the wrong
-   * database.
+   * Records that Redis would load the segment at this offset incorrectly. Redis starts each AOF
+   * file in database 0, but this segment continues in another database without a SELECT.
    */
   void misreadAt(long segment) {
     misread = segment;
   }
 
   /**
-   * Clears the offset recorded by {@link #misreadAt}. Called when the replication stream restarts
-   * at a different offset.
+   * Forgets which segment Redis would load incorrectly ({@link #misreadAt}). Called when the
+   * replication stream restarts at a different offset, which makes the recorded offset meaningless.
    */
   void forgetMisread() {
     misread = Manifest.NOT_MISREAD;
   }
 
-  /**
-   * Whether Redis, if it loaded this AOF, would apply one of its segments to the wrong database.
-   */
+  /** Whether Redis would load part of this AOF into the wrong database; see {@link #misreadAt}. */
   boolean isMisread() {
     List<BaseInfo> bases = require().bases();
     return Math.max(misread, require().stockBarrier().misread())
@@ -157,8 +158,8 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * The most recent AOF writer, or null if there is none. A STOP event uses it to name the writer
-   * to stop.
+   * The most recent AOF writer, or null if there is none. A STOP event carries this object to say
+   * which writer must stop.
    */
   public @Nullable Journal journal() {
     return journal;
@@ -239,8 +240,9 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Returns the current AOF writer, after giving it any pending metadata to persist. Journal thread
-   * only.
+   * Returns the current AOF writer. First passes on the values that were set by {@link #misreadAt}
+   * and {@link #historyOfNextJournal(ReplicationHistory)}, so that they get persisted. Journal
+   * thread only.
    */
   private @Nullable Journal prepared() {
     Journal writer = journal;
@@ -280,7 +282,10 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
   }
 
-  /** Closes the AOF's metadata store (the ledger). Call after the event ring has stopped. */
+  /**
+   * Closes the ledger, which stores the AOF's metadata. Call only after the ring buffer has stopped
+   * delivering replication stream events.
+   */
   @Override
   public void close() throws IOException {
     SegmentedLog open = log;

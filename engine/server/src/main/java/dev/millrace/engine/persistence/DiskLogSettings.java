@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 /** Translates the persistence directives into AOF options. */
 public final class DiskLogSettings {
   /**
-   * Number of base snapshots to keep. The older one is kept only if it fits in {@code
-   * aof-retention-size}. It lets a server roll back past its newest snapshot after a failover.
+   * The number of base snapshots to keep. After a failover, a server may have to roll back to an
+   * offset before its newest snapshot, and it needs the older snapshot for that. The older one is
+   * kept only if it fits in {@code aof-retention-size}.
    */
   private static final int BASES_KEPT = 2;
 

@@ -17,8 +17,9 @@ import java.util.function.LongSupplier;
  */
 final class DiskPressure implements BackPressure {
   /**
-   * Age of the oldest unwritten AOF data at which client writes stall. A crash may lose at most 10
-   * ms of writes; the margin allows for one more executor loop iteration.
+   * Client writes stall once an earlier write has waited this long to be written to the AOF. The
+   * goal is that a process crash loses at most 10 ms of writes. The other 2 ms allow for one more
+   * executor loop iteration.
    */
   static final long UNWRITTEN_MILLIS_MAX = 8;
 
@@ -48,8 +49,8 @@ final class DiskPressure implements BackPressure {
     boolean hasRoom();
 
     /**
-     * Sets whether clients are waiting for the disk. If so, the AOF is written without delay, and
-     * the executor is woken after each write.
+     * Sets whether clients are stalled, waiting for the disk. While they are, the AOF writer writes
+     * without delay, and wakes the executor after each write so that the clients can resume.
      */
     void awaitWrites(boolean awaited);
   }

@@ -40,7 +40,7 @@ final class DiskWatch implements Periodic {
     long count;
     final Cooldown warning = new Cooldown(WARN_AGAIN_MILLIS);
 
-    /** Returns whether to warn now. */
+    /** Records whether the condition holds now, and returns whether to log a warning. */
     boolean check(boolean condition, long nowMillis) {
       count += condition && !on ? 1 : 0;
       on = condition;

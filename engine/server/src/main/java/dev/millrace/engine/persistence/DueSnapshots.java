@@ -30,8 +30,8 @@ record DueSnapshots(
         || (!settings.appendonly.value() && saves.start(nowMillis))) {
       return;
     }
-    // Rewrite even with appendonly no, because an AOF kept only for replicas would otherwise grow
-    // forever.
+    // Check for an AOF rewrite even with "appendonly no". There may still be an AOF that serves
+    // replicas, and it would otherwise grow forever.
     if (requests.mayAddAutomatic() && !requests.isBaseQueued() && hasGrown(store.log().require())) {
       requests.add(BaseRequests.Cause.GROWTH);
       requests.startBase(nowMillis);

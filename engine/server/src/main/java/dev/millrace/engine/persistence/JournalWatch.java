@@ -46,7 +46,8 @@ final class JournalWatch implements FailureListener {
     if (state == JournalState.FAILED
         && until != ReplyGate.Until.NOW
         && isNeededByClients.getAsBoolean()) {
-      // Durability can no longer be guaranteed, so the held replies must never be sent.
+      // Replies are waiting for their writes to reach the disk, which can no longer happen. Exit,
+      // so that those writes are never acknowledged.
       LOG.error(
           "Can't recover from AOF write error when {} ({}). Exiting...",
           until == ReplyGate.Until.DURABLE

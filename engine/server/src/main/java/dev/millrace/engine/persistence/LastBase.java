@@ -4,8 +4,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes one final base snapshot at shutdown, if needed. It is needed if the AOF lacks keys, needs
- * repair, or would be loaded incorrectly by Redis.
+ * Writes a final base snapshot at shutdown in three cases: the AOF lacks keys that DEBUG POPULATE
+ * created, the AOF needs repair, or Redis would load the AOF incorrectly.
  *
  * <p>Owned by: executor thread.
  */

@@ -80,16 +80,17 @@ final class LogDirectives {
     LogOptions options = keeper.options();
     SegmentedLog open = log.log();
     if (open != null) {
-      // Apply the options directly as well as by event, because the AOF writer reads no events
-      // while it waits for disk space.
+      // The CONFIGURE event below is not enough, because the AOF writer handles no events while it
+      // waits for disk space. So also apply the options directly.
       open.configure(options);
     }
     stream.control(StreamEvent.Kind.CONFIGURE, options);
   }
 
   /**
-   * Handles a change of {@code appendonly}. When turned on, the AOF starts with a snapshot of the
-   * current dataset. When turned off, the AOF is still written for replicas until the next restart.
+   * Handles a change of {@code appendonly}. Turning it on starts an AOF with a snapshot of the
+   * current dataset. After it is turned off, the server keeps writing the AOF until the next
+   * restart, in order to serve replicas from it.
    */
   private void appendonlyChanged() throws ConfigException {
     if (!settings.appendonly.value()) {

@@ -21,9 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks AOF directories for this server's exclusive use. There are two kinds: the normal directory
- * for {@code appendonly yes}, and one that only serves replicas with {@code appendonly no}. The
- * directory for replicas gets a numeric suffix if several servers share a {@code dir}.
+ * Locks AOF directories, so that no other server uses them. With {@code appendonly yes}, the server
+ * uses the normal AOF directory. With {@code appendonly no}, it uses a separate directory for the
+ * AOF that serves its replicas. The name of that directory gets a numeric suffix if several servers
+ * share a {@code dir}.
  *
  * <p>Threads: any.
  */
@@ -133,7 +134,7 @@ public final class LogDirectories implements AutoCloseable {
         }
       }
     } catch (NoSuchFileException | DirectoryInUseException e) {
-      // There is no AOF, or it is another server's.
+      // Nothing to delete: the AOF directory does not exist, or another server is using it.
     } catch (IOException | DirectoryIteratorException e) {
       LOG.warn("Cannot remove temporary files from {}: {}", logDirectory, e.toString());
     }

@@ -62,12 +62,16 @@ public final class LogKeeper implements KeptLog {
   // Read by the snapshot thread too.
   private volatile LogState state = LogState.OFF;
 
-  /** The last non-transitional state. */
+  /**
+   * Normally the same as {@link #state}. While the AOF is being created or replaced, it keeps the
+   * state from before that change.
+   */
   private LogState settled = LogState.OFF;
 
   /**
-   * The old AOF's end offset during a full sync or rollback. It caps the written and durable
-   * offsets, because the new files have unrelated offsets.
+   * The offset at which the old AOF ended, while a full sync or rollback replaces it. No higher
+   * offset is reported as written or fsynced meanwhile, because the new AOF's offsets say nothing
+   * about writes to the old one.
    */
   private long switchedAt = Long.MAX_VALUE;
 
@@ -151,7 +155,10 @@ public final class LogKeeper implements KeptLog {
     return purpose;
   }
 
-  /** Whether the AOF is meant to be loaded at restart, even if it has no base snapshot yet. */
+  /**
+   * Whether the AOF is kept for recovery after a restart, and not only for replicas. This is
+   * already true before its first base snapshot is written.
+   */
   public boolean isForRestart() {
     return purpose == Purpose.RESTART;
   }
@@ -179,14 +186,20 @@ public final class LogKeeper implements KeptLog {
     return isReadAtStart() && settled.hasJournal() ? acknowledgeableOffset() : -1;
   }
 
-  /** The offset up to which writes can be acknowledged without waiting for an fsync. */
+  /**
+   * The offset up to which the AOF is fsynced, so that replies that wait for an fsync may be sent.
+   * It is unlimited if the AOF only serves replicas.
+   */
   long acknowledgeableOffset() {
     return purpose == Purpose.REPLICAS
         ? Long.MAX_VALUE
         : Math.min(disk.durableOffset(), switchedAt);
   }
 
-  /** The offset up to which writes can be acknowledged without waiting for an AOF write. */
+  /**
+   * The offset up to which the AOF is written, so that the writes survive a process crash. It is
+   * unlimited if a restart would not load the AOF, because there is then nothing to wait for.
+   */
   long crashSafeOffset() {
     return isReadAtStart() ? Math.min(disk.require().writtenOffset(), switchedAt) : Long.MAX_VALUE;
   }
@@ -220,8 +233,8 @@ public final class LogKeeper implements KeptLog {
   }
 
   /**
-   * Whether a base snapshot may start. If there is an AOF, its writer must be running, to open the
-   * segment that follows the snapshot.
+   * Whether a base snapshot may start. If there is an AOF, its writer must be running, because the
+   * writer has to open a new segment at the snapshot's offset.
    */
   boolean mayBeginBase() {
     return state == LogState.OFF || state.hasJournal();
@@ -235,7 +248,10 @@ public final class LogKeeper implements KeptLog {
     return state.hasJournal();
   }
 
-  /** Whether the AOF can preserve the writes that a rollback discards. */
+  /**
+   * Whether the AOF allows a rollback. It must be persistent and still being written, because a
+   * rollback keeps the discarded writes in the AOF directory.
+   */
   public boolean mayRollBack() {
     return isForRestart() && state.hasJournal();
   }
@@ -414,7 +430,8 @@ public final class LogKeeper implements KeptLog {
       enter(next, reached, reason);
       if (next.hasJournal()) {
         switchedAt = Long.MAX_VALUE;
-        // Besides the options, this event tells the new AOF writer the current replication offset.
+        // Send the options to the new AOF writer. The event also tells the writer the current
+        // replication offset.
         stream.control(StreamEvent.Kind.CONFIGURE, options());
       }
     }

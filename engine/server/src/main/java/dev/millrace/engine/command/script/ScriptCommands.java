@@ -114,9 +114,10 @@ public final class ScriptCommands implements CommandGroup {
   }
 
   /**
-   * Implements SCRIPT DEBUG. There is no Lua debugger, so enabling it returns an error. Clients
-   * such as {@code redis-cli --ldb} ignore the error and expect a dry run, so the connection's
-   * later scripts are rejected too.
+   * Implements SCRIPT DEBUG. There is no Lua debugger, so enabling it returns an error. The
+   * connection's later scripts are rejected too, until SCRIPT DEBUG NO. That protects clients such
+   * as {@code redis-cli --ldb}: they ignore the error, and then send a script that they expect to
+   * be a dry run.
    */
   private static void debug(Call call) {
     boolean on = call.is(2, YES) || call.is(2, SYNC);

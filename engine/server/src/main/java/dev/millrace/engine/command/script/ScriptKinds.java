@@ -40,7 +40,10 @@ final class ScriptKinds {
 
   private ScriptKinds() {}
 
-  /** Returns a dummy command whose command flags match the given script flags. */
+  /**
+   * Returns a dummy command that stands for a script with these flags, so that the server can check
+   * the script like any other command.
+   */
   static Command of(Set<ScriptFlag> flags) {
     boolean writes = !flags.contains(ScriptFlag.NO_WRITES);
     // A no-writes script is allowed when out of memory.
@@ -52,8 +55,9 @@ final class ScriptKinds {
   }
 
   /**
-   * Returns the dummy command for a script without a shebang. Such a script cannot run on a stale
-   * replica. The other checks apply to each command that the script calls.
+   * Returns the dummy command for a script without a shebang line. It has no flags, so a stale
+   * replica can reject the script up front. The checks for writes and memory run later, on each
+   * command that the script calls.
    */
   static Command ofSilent() {
     return KINDS[0];

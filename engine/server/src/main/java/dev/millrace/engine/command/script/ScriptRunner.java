@@ -35,7 +35,10 @@ public interface ScriptRunner {
    */
   int effects();
 
-  /** Called when the server exits with a script partially applied; see {@code Effects.seal}. */
+  /**
+   * Stops all propagation, so that the writes of an unfinished script never reach the AOF or a
+   * replica. Called when the server exits in the middle of the script; see {@code Effects.seal}.
+   */
   void abandon();
 
   /** Whether this server is a cluster node. */

@@ -106,9 +106,9 @@ final class ScriptState implements Preparation, AutoCloseable {
   }
 
   /**
-   * Returns the Lua state, blocking until it is created. Client commands never block here, because
-   * they are postponed until the state exists. Loading function libraries from a dataset or a
-   * master can block the executor.
+   * Returns the Lua state, and blocks if it is still being created. A client command never blocks
+   * in this method, because the command is postponed until the state exists. However, the executor
+   * can block here when it loads function libraries from a dataset or a master.
    *
    * @throws CommandError if the state cannot be created
    */

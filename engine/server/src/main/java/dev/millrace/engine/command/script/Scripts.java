@@ -139,8 +139,8 @@ public final class Scripts implements AutoCloseable {
   }
 
   /**
-   * Returns a dummy command with the flags declared in an EVAL script's shebang, or null if there
-   * is no valid shebang.
+   * Reads the flags in the shebang line of an EVAL script, and returns a dummy command with those
+   * flags; see {@link ScriptKinds}. Returns null if there is no valid shebang.
    */
   @Nullable Command kind(Request request) {
     long address = request.address(1);

@@ -104,8 +104,9 @@ final class SortPattern {
   }
 
   /**
-   * Looks up a hash field, first deleting it if it has expired. The deletion is needed because
-   * replicas rerun SORT STORE verbatim and must not find the field either.
+   * Looks up a hash field. An expired field is deleted, not just skipped. Replicas run SORT STORE
+   * themselves, and without the replicated deletion they would still find the field and store a
+   * different result.
    */
   private boolean findField(Call call, long entry, long field, int length, Element value) {
     long left = entry;
@@ -120,7 +121,8 @@ final class SortPattern {
 
   private long entry(Call call, long pattern, int asterisk, int end, long position, int length) {
     long key = texts.add(pattern, asterisk);
-    // Copy the element by position, because the buffer may move when it grows.
+    // Refer to the element by its position in the TextStore. Its address could become invalid,
+    // because the store may move when it grows.
     texts.repeat(position, length);
     texts.add(pattern + asterisk + 1, end - asterisk - 1);
     keyLength = end - 1 + length;

@@ -242,8 +242,9 @@ final class AppendCommands implements CommandGroup {
   }
 
   /**
-   * Trims and returns the number of entries removed. Also propagates the trim if an option newer
-   * than Redis 7.0 is used.
+   * Trims the stream and returns the number of entries removed. A command with an option newer than
+   * Redis 7.0 cannot be propagated as it is, so this method then propagates the trim in a form that
+   * Redis 7.0 accepts.
    */
   private long runTrim(Call call, long stream) {
     if (options.references() != References.KEEPREF) {

@@ -221,8 +221,8 @@ final class EntryCommands implements CommandGroup {
   }
 
   private void requireAbove(Call call, long stream, long added) {
-    // An ID below the max deleted ID is accepted by Redis 7.0 and earlier releases, so allow it
-    // from a master or an AOF.
+    // Reject an ID below the stream's max deleted ID. Commands from a master or an AOF are exempt,
+    // because Redis 7.0 and earlier accept such an ID.
     if (!call.repliesAsRedis70()
         && !call.client().isMasterOrInternal()
         && id.compareTo(StreamHead.deletedMillis(stream), StreamHead.deletedSequence(stream)) < 0) {

@@ -70,8 +70,8 @@ final class GroupReader {
       boolean history) {
     long before = StreamGroup.consumers(group);
     long consumer = consumer(call, options, key, stream, group, history);
-    // Since Redis 7.4, reading a consumer's pending entries counts as a change only if the read
-    // creates the consumer.
+    // Count the read as a change to the dataset. Since Redis 7.4 there is an exception: rereading
+    // pending entries counts only if it has created the consumer.
     call.changed(history && !call.repliesAsRedis70() ? StreamGroup.consumers(group) - before : 1);
     if (history) {
       history(call, stream, group, consumer, from, count);
@@ -146,7 +146,7 @@ final class GroupReader {
     if (history || options.noAck()) {
       StreamEffects.consumerCreated(call, key, group, consumer);
     } else {
-      unknownConsumer = true; // the propagated XCLAIMs create the consumer
+      unknownConsumer = true; // on replicas, the propagated XCLAIMs create the consumer
     }
     return consumer;
   }

@@ -40,7 +40,8 @@ final class GroupWait implements KeyAttempt {
     }
     int end = ReadWait.endOfKeys(call, options, key);
     for (int later = key + 1; later < end; later++) {
-      // Raise any error before delivering anything.
+      // Check the remaining streams first, so that the command cannot fail after it has delivered
+      // entries.
       reader.requireGroup(call, options, later, ReadWait.stream(call, later));
     }
     call.withoutPropagation();

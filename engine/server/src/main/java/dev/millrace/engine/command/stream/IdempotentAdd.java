@@ -106,8 +106,8 @@ final class IdempotentAdd {
       record =
           producers.find(stream, call.address(producer), call.length(producer), key, keyLength);
     }
-    // A Redis master has already checked for duplicates: it propagates a duplicate with the ID *,
-    // and a new entry with an explicit ID.
+    // For a replicated XADD, trust the master's own duplicate check. A Redis master leaves the ID
+    // as * if the entry was a duplicate, and fills in the ID if the entry was new.
     boolean duplicate = call.client().isMasterOrInternal() ? !explicitId : record != 0;
     if (!duplicate) {
       return false;

@@ -8,9 +8,9 @@ import dev.millrace.engine.value.stream.StreamPending;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Finds the pending entries for {@code XREADGROUP CLAIM}, longest idle first. An entry deleted from
- * the stream stays pending but cannot be claimed. Reads remove such entries from the {@link
- * StreamIdleIndex} lazily.
+ * Finds the pending entries that {@code XREADGROUP CLAIM} can claim, starting with the one that has
+ * been idle longest. An entry that was deleted from the stream stays pending, but cannot be
+ * claimed. When a read meets such an entry, it removes the entry from the {@link StreamIdleIndex}.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,8 +34,9 @@ final class IdleEntries {
   }
 
   /**
-   * Call after lowering the stream's last ID. Puts pending entries with higher IDs back into the
-   * idle-time index, because XADD can now reuse those IDs.
+   * Updates the idle-time index after XSETID has lowered the stream's last ID. Pending entries that
+   * were deleted from the stream may have been dropped from that index. Those above the new last ID
+   * are put back, because XADD can reuse their IDs and so make them claimable again.
    */
   static void lastIdLowered(StreamGroups groups, long stream) {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
@@ -45,8 +46,9 @@ final class IdleEntries {
   }
 
   /**
-   * The earliest time at which an entry can become claimable, taking future deliveries into
-   * account.
+   * Returns the earliest time at which a pending entry can have been idle long enough to be
+   * claimed. If there is no candidate yet, assumes that an entry is delivered in the next
+   * millisecond.
    */
   long dueMillis(long stream, long group, long idleMillis, long nowMillis) {
     position = 0;
@@ -89,7 +91,7 @@ final class IdleEntries {
       if (last.compareTo(millis, sequence) >= 0) {
         index.remove(stream, group, pending);
       } else {
-        position++; // keep it: XADD can still add an entry with this ID
+        position++; // keep it in the index, because XADD can still use this ID
       }
     }
     return 0;

@@ -56,8 +56,8 @@ final class ReadCommands implements CommandGroup {
   private long[] group = new long[8];
 
   /**
-   * After a read with CLAIM found nothing, the earliest time at which an entry can become
-   * claimable.
+   * The earliest time at which a pending entry can be idle long enough to be claimed. It is set
+   * when {@code XREADGROUP CLAIM} finds nothing to return.
    */
   private long claimDueMillis;
 

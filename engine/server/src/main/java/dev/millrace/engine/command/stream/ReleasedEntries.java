@@ -49,9 +49,10 @@ final class ReleasedEntries {
   }
 
   /**
-   * Deletes the consumer with the empty name, but keeps the XNACK-released entries stored under it.
-   * A Redis 7.0 replica would drop those entries on DELCONSUMER. So the deletion is propagated as
-   * an XACK of each unreleased entry.
+   * Implements XGROUP DELCONSUMER for the consumer with the empty name. That consumer also stores
+   * the entries released by XNACK, which must stay pending. A Redis 7.0 replica would drop them if
+   * it ran DELCONSUMER. So this method instead propagates one XACK for each of the consumer's other
+   * pending entries.
    */
   static void deleteConsumer(
       Call call, int key, StreamGroups groups, long stream, long group, long consumer) {

@@ -83,8 +83,9 @@ final class Removal {
   }
 
   /**
-   * Trims the stream with DELREF or ACKED. The trim must stop at the same listpack node as in
-   * Redis, because a Redis master propagates the command instead of its result.
+   * Trims the stream with the DELREF or ACKED option. A Redis master sends its replicas the trim
+   * command, not the result. To end up with the same entries, this method must stop at the same
+   * listpack node as Redis does.
    *
    * @return the number of entries removed
    */
@@ -108,8 +109,9 @@ final class Removal {
   }
 
   /**
-   * Returns the length to trim the stream to. A trim removes only a prefix, so once an entry must
-   * be kept, this method deletes the removable entries after it one by one.
+   * Decides which entries to remove, and returns the stream's length without them. The caller trims
+   * to that length, which can only remove entries from the front. So if an entry must be kept, this
+   * method itself deletes the removable entries that follow it.
    */
   private long select(Call call, long stream, TrimOptions options) {
     long before = StreamHead.length(stream);

@@ -43,8 +43,8 @@ public final class ReservedGroup {
   }
 
   /**
-   * Whether an XACK comes from a master or the AOF, names the reserved group, and has the given
-   * keyword and argument count.
+   * Whether this XACK encodes a replicated change of the given kind. It must come from a master or
+   * the AOF, name the reserved consumer group, and have the expected number of arguments.
    */
   static boolean isEffect(Call call, byte[] kind, int arguments) {
     return call.client().isMasterOrInternal()

@@ -205,8 +205,8 @@ final class StreamArguments {
     return end;
   }
 
-  // Like Redis, accept a canonical non-negative integer. Also accept the other forms that strtoull
-  // parses: leading whitespace, a plus sign, leading zeros, or a minus sign before leading zeros.
+  // Whether Redis would accept the text as one half of a stream ID. Redis rejects a plain negative
+  // number such as -1, but otherwise accepts what strtoull parses: " 1", "+1", "01" and even "-01".
 
   private static boolean isUnsigned(long address, int length) {
     if (Decimal.isLong(address, length)) {

@@ -77,7 +77,8 @@ final class ComparingCommands implements CommandGroup {
     if (call.argc() != 2 && call.argc() != 4) {
       throw ARITY;
     }
-    // As in Redis, a conditional DELEX counts as a read, and can record a keyspace miss.
+    // With a condition, look the key up as a read, as Redis does. A missing key then counts as a
+    // keyspace miss.
     long entry =
         call.argc() == 4
             ? call.database().find(call.address(1), call.length(1), call.keyHash(1))

@@ -74,8 +74,9 @@ final class LongestCommonSubsequence implements AutoCloseable {
           row[c] = diagonal + 1;
         } else {
           row[c] = Math.max(above, left);
-          // Mark the cell if dropping the last byte of a gives the longer LCS. That is the left
-          // cell if the row runs over a, otherwise the cell above.
+          // Set the cell's bit if dropping the last byte of string a leaves a longer LCS than
+          // dropping that of string b. The LCS without a's last byte is in the cell to the left if
+          // rowOverA is true, and otherwise in the cell above.
           if (bits != null && (rowOverA ? left > above : above > left)) {
             mark(bits, cell);
           }

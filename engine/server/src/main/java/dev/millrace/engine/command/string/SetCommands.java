@@ -222,8 +222,9 @@ final class SetCommands implements CommandGroup {
   }
 
   /**
-   * Returns whether SET's conditions (NX, XX, IFEQ and so on) allow the write. Also replies with
-   * the old value for GET, or otherwise with null if a condition fails.
+   * Returns whether SET's conditions (NX, XX, IFEQ and so on) allow the write. With the GET option,
+   * this method also replies with the old value. Without GET, it replies with null if a condition
+   * fails.
    */
   private boolean mayStore(Call call) {
     boolean compares = options.comparison != Condition.NONE;

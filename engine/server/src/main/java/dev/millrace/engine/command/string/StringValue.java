@@ -47,8 +47,9 @@ public final class StringValue {
   }
 
   /**
-   * Replies with a large string without copying it. Scripts and transactions get a copy, because
-   * the server may read their replies itself.
+   * Replies with a large string, normally by letting the socket read the stored value directly. In
+   * a script or transaction the value is copied into the reply instead, because the server itself
+   * may need to read that reply.
    */
   private static void replyLarge(Call call, long entry) {
     long length = Entry.valueLength(entry);

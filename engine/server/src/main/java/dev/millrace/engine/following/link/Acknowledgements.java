@@ -45,9 +45,9 @@ public final class Acknowledgements {
   }
 
   /**
-   * Records that the master requested an ACK. The ACK is deferred to the next {@link #applied}
-   * call, so that it covers the writes received with the request. A second ACK follows once those
-   * writes are fsynced.
+   * Records that the master has sent REPLCONF GETACK. The ACK is sent at the next call of {@link
+   * #applied}, so that its offset includes the writes that arrived together with the request. A
+   * second ACK follows once those writes are fsynced.
    */
   public void asked() {
     progress.asked();

@@ -17,8 +17,8 @@ public interface BaseResumer {
    * Starts receiving a base snapshot, either from its first byte or from where an earlier transfer
    * stopped.
    *
-   * @param id the replication ID of the stream after the snapshot; it may differ from the ID in the
-   *     snapshot's identity
+   * @param id the replication ID under which replication continues after the snapshot. The snapshot
+   *     may have been first announced under a different ID
    */
   MasterLink.Copy copy(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException;

@@ -6,9 +6,9 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pool of buffers for passing the replication stream to the executor. Queued buffers survive
- * young GCs. Without pooling, they would fill the old generation and grow the Java heap to its
- * limit (decision 0016).
+ * A pool of buffers for passing the replication stream to the executor. A buffer can wait in the
+ * queue long enough for the GC to move it to the old generation. If buffers were not reused, they
+ * would pile up there and grow the Java heap to its limit (decision 0016).
  *
  * <p>At most {@value #CHUNKS_MAX} buffers are in use (law L7); beyond that the reading thread
  * blocks.
@@ -40,7 +40,7 @@ public final class ChunkPool {
     room.release();
   }
 
-  /** Ends the wait in {@link #take}, even if no buffer is ever released. */
+  /** Closes the pool. A thread that is blocked in {@link #take} wakes up and gets null. */
   public void close() {
     closed = true;
     room.release();

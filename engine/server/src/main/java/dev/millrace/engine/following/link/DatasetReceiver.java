@@ -107,8 +107,9 @@ final class DatasetReceiver {
     try (MasterLink.Copy copy = resumer.copy(link, point.id(), start)) {
       RdbPayload payload = RdbPayload.announcedBy(from.line(), from, _ -> heard.run());
       try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-        // A payload of unknown length is compressed. Magic bytes cannot tell, because a resumed
-        // transfer may start with any bytes.
+        // The master omits the payload's length only if the payload is compressed. We cannot look
+        // for zstd's magic bytes instead, because a resumed transfer starts in the middle of the
+        // RDB, where any bytes can occur.
         ReadableByteChannel plain = payload.bytes() < 0 ? decoded : payload;
         copy.receive(new BaseInput(plain, start, this::progressed));
         copy.install();
@@ -120,7 +121,8 @@ final class DatasetReceiver {
       throws IOException, InterruptedException {
     RdbPayload payload = RdbPayload.announcedBy(header, from, this::progressed);
     try (EnvelopeReader rdb = new EnvelopeReader(payload, Envelope.RDB)) {
-      // The length of a compressed RDB says little about the size of the dataset.
+      // Report the size of a compressed RDB as unknown, because its length says little about the
+      // size of the dataset.
       boolean isCompressed = from.hasOfferedZstd() && rdb.detectFormat() && rdb.isCompressed();
       bytes = isCompressed ? -1 : payload.bytes();
       try (MasterLink.Copy copy = follower.copy(link, point.id(), point.offset(), bytes)) {

@@ -25,9 +25,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a master, which sends commands and reads lines or raw bytes. A busy master sends
- * empty keepalive lines between replies. The RDB and the replication stream follow the replies
- * without framing.
+ * A replica's connection to its master. The replica sends commands on it, and reads either reply
+ * lines or raw bytes. The RDB and the replication stream are read as raw bytes, directly after the
+ * replies. A busy master may send empty lines between replies as a keepalive.
  *
  * <p>Only one thread reads at a time: the link thread or its read-ahead thread. Any thread may call
  * {@link #send}.
@@ -54,7 +54,8 @@ public final class MasterConnection implements AutoCloseable {
    * Connects to the master.
    *
    * @param from the local address to bind; empty for any
-   * @param timeoutSeconds the connect and read timeout; polled while a read is blocked
+   * @param timeoutSeconds supplies the connect and read timeout; a changed value also applies to a
+   *     read that is already blocked
    * @param layer plain TCP or TLS
    * @param counters counts the bytes received
    */
@@ -204,7 +205,10 @@ public final class MasterConnection implements AutoCloseable {
     return fields;
   }
 
-  /** The last reply to {@link #askForText} that was not a bulk string. */
+  /**
+   * What the master replied, usually an error, the last time that {@link #askForText} did not get a
+   * bulk string.
+   */
   String lastRefusal() {
     return lastRefusal;
   }
@@ -271,7 +275,7 @@ public final class MasterConnection implements AutoCloseable {
     return line;
   }
 
-  /** Reads between 1 and {@code length} bytes. */
+  /** Blocks until data arrives, reads up to {@code length} bytes, and returns their number. */
   int read(byte[] into, int offset, int length) throws IOException {
     int n = replies.read(into, offset, length);
     counters.received(n);

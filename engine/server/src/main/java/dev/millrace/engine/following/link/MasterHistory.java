@@ -13,14 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A master's replication history. A replica queries it before PSYNC to find the divergence point,
- * in case the replica is ahead. Redis and Valkey report one previous ID in INFO; Millrace reports
- * all previous IDs through {@code MILLRACE HISTORY}.
+ * A master's current and previous replication IDs. A replica asks for them before PSYNC. If the
+ * replica has writes that the master lacks, the IDs show where the two diverged. Redis and Valkey
+ * report one previous ID in INFO; Millrace reports all previous IDs through {@code MILLRACE
+ * HISTORY}.
  *
  * @param history the master's replication IDs
  * @param heldFrom the oldest offset that the master can serve
  * @param offset the master's current offset
- * @param isReplica whether the master is itself a replica, and so may merely be lagging
+ * @param isReplica whether the master is itself a replica; if so, an offset below ours may just be
+ *     lag
  */
 public record MasterHistory(
     ReplicationHistory history, long heldFrom, long offset, boolean isReplica) {
@@ -100,8 +102,8 @@ public record MasterHistory(
       return null;
     }
     ReplicationId second = ReplicationId.tryParse(fields.getOrDefault("master_replid2", ""));
-    // Subtract 1, because second_repl_offset is the 1-based offset of the first byte after the
-    // previous ID's history.
+    // second_repl_offset is the first byte that no longer belongs to the previous ID. Redis counts
+    // that position from 1 and we count from 0, so subtract 1.
     long shared = number(fields, "second_repl_offset") - 1;
     List<Earlier> earlier =
         second == null || shared < 0 || second.equals(id)

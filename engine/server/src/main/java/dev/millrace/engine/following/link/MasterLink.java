@@ -51,7 +51,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /**
    * The replication ID and offset to request in PSYNC.
    *
-   * @param nothing true if there is no history to continue, so a full sync is requested
+   * @param nothing true if the replica has no usable data to continue from, and asks for a full
+   *     sync
    */
   public record Position(ReplicationId id, long offset, boolean nothing) {}
 
@@ -77,12 +78,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   /** The link's callbacks into the server. Called on the master link thread. */
   public interface Follower extends MasterHistory.Reader {
-    /** Applies everything received so far, and returns the position to request. */
+    /** Applies all received commands, and returns the replication ID and offset for PSYNC. */
     Position position(MasterLink link) throws InterruptedException;
 
     /**
-     * Whether the link must reconnect after PSYNC FAILOVER. A failover handshake skips {@link
-     * #vet}, so only a reconnect runs that check.
+     * Whether the new master still has to be checked by {@link #vet} after PSYNC FAILOVER. The
+     * failover handshake skips that check, so the link then reconnects to run it.
      */
     default boolean mustVetAfterFailover(MasterConnection open) throws IOException {
       return false;
@@ -145,15 +146,15 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final Acknowledgements acks;
   private final AtomicReference<@Nullable Map<String, String>> fullSync = new AtomicReference<>();
 
-  // Set if the master supports only legacy SYNC. ACKs must not be sent then, because its error
-  // replies would end up in the stream.
+  // True if the master supports only legacy SYNC. We then send no REPLCONF ACK, because the master
+  // would reply with an error in the middle of the replication stream.
   private volatile boolean bySync;
 
   // Set if the master agreed to send an empty dataset in a full sync (repl-sync-less).
   private volatile boolean withoutDataset;
 
-  // Set by requireFullSync(), or if we applied bytes from a compressed frame that proved corrupt
-  // (law L5). Link thread only.
+  // Forces the next sync to be a full sync. Set by requireFullSync(), or when a compressed frame
+  // turns out to be corrupt after we have applied part of it (law L5). Link thread only.
   private boolean needsFullSync;
 
   /** Creates an unconnected link; call {@link #start} to connect. */
@@ -266,8 +267,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   public void close() {
     closed = true;
     breakOff();
-    // Wake the link thread if it is waiting for a buffer. The executor releases none while clients
-    // are paused.
+    // Wake the link thread if it is waiting for a free buffer. That wait could be long, because the
+    // executor frees no buffers while clients are paused.
     chunks.close();
     closing.signal();
     acks.sendSoon();

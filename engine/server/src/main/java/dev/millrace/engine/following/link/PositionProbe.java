@@ -26,14 +26,14 @@ public final class PositionProbe implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 5;
 
   /**
-   * Consecutive failures that go unreported. One is normal, because a Sentinel closes all client
-   * connections when it reconfigures a server.
+   * How many queries in a row may fail before the listener is notified. A single failure is normal,
+   * because a Sentinel closes all client connections when it reconfigures a server.
    */
   private static final int FAILURES_TOLERATED = 1;
 
   /**
-   * Retry delay after the master rejects the query. It is long because each rejection adds to the
-   * master's error statistics and ACL log.
+   * How long to wait before asking again if the master rejects the query for its offset. The wait
+   * is long, because each rejection shows up in the master's error statistics and ACL log.
    */
   private static final long REFUSED_PAUSE_MILLIS = 30_000;
 
@@ -110,8 +110,9 @@ public final class PositionProbe implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       boolean isSilence =
           e instanceof SocketTimeoutException || e instanceof NoRouteToHostException;
-      // Do not report a timeout if the master link is silent too. The master may be down, so the
-      // data age should keep growing.
+      // Report a timeout only if the master link is still receiving data. If both connections are
+      // silent, the master may be down, and the data age must keep growing. Reporting a failure
+      // would make the age unknown instead.
       if (!isSilence
           || link.heardNanos() - sampledNanos > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
         failed(e.toString());

@@ -103,8 +103,8 @@ final class RdbPayload implements ReadableByteChannel {
       filled -= start;
       start = 0;
       take(BUFFER_BYTES);
-      // The EOF mark is always at the end of a read, because the master sends nothing more until
-      // our first ACK.
+      // It is enough to look for the EOF mark at the end of the received bytes. The master sends
+      // nothing after the mark until it gets our first ACK.
       int end = filled - MARK_BYTES;
       if (end >= 0 && Arrays.equals(buffer, end, filled, mark, 0, MARK_BYTES)) {
         markSeen = true;

@@ -55,7 +55,10 @@ public final class ReplicaProgress {
     return isThere || isNews;
   }
 
-  /** Records whether this replica could accept writes as a master; returns true on a change. */
+  /**
+   * Records whether this replica could accept writes if it were promoted. Returns true if the value
+   * has changed.
+   */
   boolean writable(boolean now) {
     boolean before = isWritable;
     isWritable = now;

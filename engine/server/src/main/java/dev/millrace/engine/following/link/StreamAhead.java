@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Buffers the replication stream in a file while the RDB of a full sync is still loading. The file
- * is unlinked, because it need not survive a crash: the loading dataset is lost too, and the stream
- * is requested again.
+ * is unlinked, so it disappears in a crash. That does no harm: the partly loaded dataset is lost
+ * too, and the replica requests the stream again.
  *
  * <p>When the file reaches its size limit (law L7), reading stops and the master keeps the rest in
  * its AOF.
@@ -122,7 +122,7 @@ final class StreamAhead implements AutoCloseable {
 
   /**
    * Waits for the first byte of the replication stream, skipping keepalive newlines. The wait may
-   * be long, because the stream starts only at the master's snapshot.
+   * be long, because the master sends only the writes made after its snapshot began.
    */
   private int firstBytes(byte[] chunk) throws IOException, InterruptedException {
     while (!isClosed()) {

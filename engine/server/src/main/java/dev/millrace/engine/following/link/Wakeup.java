@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Wakeup {
   private final Environment environment;
-  // A park permit is not enough: any lock that the waiter acquires may consume it.
+  // The signal needs its own flag. LockSupport.unpark alone could be lost: if the thread parks on
+  // some lock in the meantime, that uses up the permit.
   private final AtomicBoolean signalled = new AtomicBoolean();
   private volatile @Nullable Thread waiter;
 

@@ -155,7 +155,8 @@ final class Ring implements AutoCloseable {
   }
 
   /**
-   * Submits the queued requests without running the kernel's deferred work for earlier requests.
+   * Submits the queued requests. Unlike {@link #submitAndWait}, this does not let the kernel
+   * continue earlier requests, such as receives whose data has since arrived.
    */
   void submit() {
     if (unsubmitted > 0) {

@@ -45,9 +45,9 @@ final class UringDriver extends NativeDriver<UringLink> {
   /** Whether an io_uring receive stays armed after it has delivered data. */
   enum Receives {
     /**
-     * The receive stays armed until {@link UringLink#RECEIVE_QUOTA_BYTES} have arrived. This needs
-     * the byte limit added in Linux 6.17; without it, a multishot receive could not apply
-     * backpressure (law L7).
+     * One receive request keeps delivering data until {@link UringLink#RECEIVE_QUOTA_BYTES} have
+     * arrived. This mode needs Linux 6.17, which added such a byte limit. Without the limit, the
+     * kernel would keep delivering data while we want to pause the client (law L7).
      */
     MULTISHOT,
     SINGLE
@@ -58,9 +58,12 @@ final class UringDriver extends NativeDriver<UringLink> {
   private final Ring ring;
 
   /**
-   * FIFO of links whose receive must be resubmitted, because it reached its byte limit or found no
-   * free buffer. Resubmitting immediately would starve other sockets: the kernel checks those only
-   * in {@link #enter}, which runs once no completions are left.
+   * The sockets that are waiting to submit their next receive, in FIFO order. Their previous
+   * receive reached its byte limit or found no free buffer.
+   *
+   * <p>If a busy socket resubmitted at once, it would produce completions without end. That would
+   * starve the other sockets: the kernel checks them only in {@link #enter}, which runs only when
+   * no completions are left.
    */
   private final ArrayDeque<UringLink> turns = new ArrayDeque<>();
 

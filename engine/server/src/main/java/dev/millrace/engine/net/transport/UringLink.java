@@ -5,9 +5,11 @@ import dev.millrace.engine.net.transport.UringDriver.Receives;
 import dev.millrace.engine.net.transport.UringDriver.Request;
 
 /**
- * Manages the io_uring requests of one socket. Sends are non-blocking, so the kernel reads the send
- * buffer only during the submitting call. Pausing input does not cancel the current receive; the
- * receive is just not resubmitted.
+ * Manages the io_uring requests of one socket.
+ *
+ * <p>Sends are non-blocking, so the kernel is done with the send buffer when the system call that
+ * submits the send returns. To pause input, this class lets the current receive finish and does not
+ * submit another.
  *
  * <p>Owned by: its event loop.
  */
@@ -16,9 +18,9 @@ final class UringLink extends NativeLink {
   static final int RECEIVE_QUOTA_BYTES = Driver.OVERRUN_BYTES - ProvidedBuffers.BYTES;
 
   /**
-   * How many of the {@link Driver#RECEIVES_PER_POLL} are charged to a socket whose last receive
-   * reached its byte limit. Such a socket will probably fill several buffers again, so the higher
-   * cost leaves buffers for other sockets.
+   * A socket whose last receive reached its byte limit counts as this many of the {@link
+   * Driver#RECEIVES_PER_POLL}. It will probably fill several buffers again. Counting it several
+   * times leaves enough buffers for the other sockets.
    */
   private static final int BULK_TURN_COST = 4;
 
@@ -56,8 +58,8 @@ final class UringLink extends NativeLink {
   void watch() {
     if (awaitsInput() && !awaitsTurn && !isInFlight(Request.RECEIVE)) {
       if (driver.receives() == Receives.MULTISHOT) {
-        // Queue up for fairness. Receiving immediately would drain this socket ahead of those
-        // already waiting.
+        // Join the driver's queue of sockets that want to receive. Receiving at once would let this
+        // socket overtake them.
         awaitTurn();
       } else {
         submitReceive();
@@ -80,8 +82,8 @@ final class UringLink extends NativeLink {
   }
 
   /**
-   * Resubmits this link's receive. Returns how much it counts toward {@link
-   * Driver#RECEIVES_PER_POLL}.
+   * Submits the next receive, now that this socket has reached the front of the driver's queue.
+   * Returns how many of the {@link Driver#RECEIVES_PER_POLL} it uses up.
    */
   int takeTurn() {
     awaitsTurn = false;
@@ -107,8 +109,8 @@ final class UringLink extends NativeLink {
   @Override
   void transmit(Spans ranges) {
     if (ranges.count() > 1) {
-      // Several ranges mean a large reply, so send it directly. The extra system call is cheap
-      // compared with copying the data.
+      // Send several memory ranges with a system call of their own, bypassing io_uring. They make
+      // up a large reply, so the extra call costs little compared with copying the data.
       sendReturned(driver.sendNow(descriptor, ranges));
       return;
     }
@@ -141,8 +143,9 @@ final class UringLink extends NativeLink {
   /** Handles the completion of any request other than a receive. */
   void completed(Request request, int result, int flags) {
     if ((flags & UringDriver.CQE_F_MORE) != 0) {
-      // This event is from the multishot poll submitted below. Cancel it once the socket is
-      // writable; its final completion then resumes sending.
+      // This event comes from the multishot poll that waits for a half-closed socket to become
+      // writable (see below). Once the socket is writable, cancel the poll. The kernel then posts a
+      // last completion for it, and sending resumes there.
       if (result != Linux.RDHUP || isClosing()) {
         driver.cancel(request, descriptor);
       }
@@ -167,8 +170,8 @@ final class UringLink extends NativeLink {
 
   private void hangUpCompleted() {
     if (isInFlight(Request.RECEIVE)) {
-      // Wake the receive. Some kernels leave a multishot receive hanging if the last data and the
-      // EOF arrive together.
+      // Shut down the reading side to make the pending receive complete. Some kernels leave a
+      // multishot receive hanging if the last data and the EOF arrive together.
       shutdown(Linux.SHUT_RD);
     }
     peerHungUp();
@@ -192,7 +195,8 @@ final class UringLink extends NativeLink {
     if (inFlight == 0) {
       closeDescriptor();
     } else if (!isInFlight(Request.SEND)) {
-      // Shutting down the socket forces the pending receive and polls to complete.
+      // Shut down the socket, so that the kernel completes the receive and poll requests that are
+      // still in flight.
       shutdown(Linux.SHUT_RDWR);
     }
   }
