@@ -62,7 +62,8 @@ class SideBySideTest {
   }
 
   @Test
-  void aTlsBenchmarkShouldSpreadItsRoundsOverSeveralServerStarts(@TempDir Path directory) throws IOException {
+  void aTlsBenchmarkShouldSpreadItsRoundsOverSeveralServerStarts(@TempDir Path directory)
+      throws IOException {
     Path log = directory.resolve("millrace.log");
     Path out = directory.resolve("tables.md");
 

@@ -22,7 +22,8 @@ class NodeIdentityFileTest {
   }
 
   @Test
-  void leaseDurationAndCommitOffsetShouldSurviveARestart(@TempDir Path directory) throws IOException {
+  void leaseDurationAndCommitOffsetShouldSurviveARestart(@TempDir Path directory)
+      throws IOException {
     NodeIdentityFile file = new NodeIdentityFile(directory);
     file.write(new NodeIdentity("abc", 3, "g", 7, 20_000, new Committed(6, 99)));
     NodeIdentity read = file.begin(true, 500);

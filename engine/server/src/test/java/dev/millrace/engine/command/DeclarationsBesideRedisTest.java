@@ -116,8 +116,7 @@ class DeclarationsBesideRedisTest {
         "flags",
         new TreeSet<>(
             command.flags().stream()
-                .filter(
-                    flag -> flag != CommandFlag.MAY_REPLICATE) // COMMAND INFO omits this flag
+                .filter(flag -> flag != CommandFlag.MAY_REPLICATE) // COMMAND INFO omits this flag
                 .map(CommandFlag::word)
                 .toList()));
     out.put("categories", new TreeSet<>(command.categories().stream().map(c -> "@" + c).toList()));

@@ -91,7 +91,8 @@ class FunctionsKeptTest {
   }
 
   @Test
-  void librariesShouldReachRedisThroughReplicationAndRdbFiles(@TempDir Path directory) throws IOException {
+  void librariesShouldReachRedisThroughReplicationAndRdbFiles(@TempDir Path directory)
+      throws IOException {
     try (InProcessServer master = InProcessServer.start()) {
       load(master.client(), "copied");
       try (RealRedis replica = Followers.stock(master.port())) {

@@ -145,8 +145,8 @@ class MillraceDigestTest {
         "XADD k 1-1 f v | XGROUP CREATE k g 0 | XGROUP CREATE k g 1-1",
         "XADD k 1-1 f v | XSETID k 5-0 | XSETID k 6-0"
       })
-  void digestWithPartsShouldDetectDifferentTtlsAndStreamMetadata(String first, String here, String there)
-      throws Exception {
+  void digestWithPartsShouldDetectDifferentTtlsAndStreamMetadata(
+      String first, String here, String there) throws Exception {
     try (InProcessServer one = InProcessServer.start(Files.createDirectory(in("one")));
         InProcessServer other = InProcessServer.start(Files.createDirectory(in("other")))) {
       List.of(first, here).forEach(command -> one.client().text((Object[]) command.split(" ")));

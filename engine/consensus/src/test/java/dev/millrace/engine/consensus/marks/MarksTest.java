@@ -193,7 +193,8 @@ class MarksTest {
   }
 
   @Test
-  void shouldPersistHowFarTheExpiryClockIsBehindTheWallClock(@TempDir Path directory) throws IOException {
+  void shouldPersistHowFarTheExpiryClockIsBehindTheWallClock(@TempDir Path directory)
+      throws IOException {
     assertThat(ClockFile.in(directory).read()).isZero();
     ClockFile.in(directory).write(HOUR);
     assertThat(ClockFile.in(directory).read()).isEqualTo(HOUR);

@@ -55,7 +55,8 @@ class CatchUpTest {
   }
 
   @Test
-  void catchUpShouldEndAtTheLogIndexThatTheLeaderFirstReported(@TempDir Path directory) throws IOException {
+  void catchUpShouldEndAtTheLogIndexThatTheLeaderFirstReported(@TempDir Path directory)
+      throws IOException {
     CatchUp catchUp = new CatchUp(directory);
 
     assertThat(catchUp.hasWhatItLost(report(A, FOLLOWER, 8), report(B, LEADER, 9))).isFalse();
