@@ -3,7 +3,7 @@ package dev.millrace.aof;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.SegmentName;
-import dev.millrace.aof.integrity.JoinedCrc;
+import dev.millrace.aof.integrity.Checksums;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -99,7 +99,7 @@ public final class LogWriter {
 
   /** The checksum of the whole open segment. */
   int writtenCrc() {
-    return JoinedCrc.of(wholeCrc, (int) checkpointCrc.getValue(), written - checkpointed);
+    return Checksums.ofBoth(wholeCrc, (int) checkpointCrc.getValue(), written - checkpointed);
   }
 
   /** Writes all remaining bytes. They then survive a process crash and are visible to readers. */

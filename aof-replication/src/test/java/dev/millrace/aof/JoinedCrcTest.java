@@ -2,7 +2,7 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.integrity.JoinedCrc;
+import dev.millrace.aof.integrity.Checksums;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +20,7 @@ class JoinedCrcTest {
     for (int i = 0; i < 500; i++) {
       int end = random.nextInt(1 << random.nextInt(23));
       int cut = random.nextInt(end + 1);
-      assertThat(JoinedCrc.of(crc(0, cut), crc(cut, end), end - cut))
+      assertThat(Checksums.ofBoth(crc(0, cut), crc(cut, end), end - cut))
           .as("%d bytes, cut at %d", end, cut)
           .isEqualTo(crc(0, end));
     }
