@@ -52,6 +52,9 @@ final class SlotTables extends EntryTables {
   /** The initial capacity of a slot's dict. */
   private long reserved;
 
+  /** The memory used by all slots' dicts. A running total, because every INFO asks for it. */
+  private long dictBytes;
+
   /** Slots with copies of another master's keys. */
   private BitSet copies = new BitSet();
 
@@ -135,6 +138,11 @@ final class SlotTables extends EntryTables {
     return dict;
   }
 
+  private void storeDict(long state, long bytesBefore) {
+    dict.store(state);
+    dictBytes += dict.memoryBytes() - bytesBefore;
+  }
+
   /** Loads the dict of a slot that is about to change. */
   private Dict loadForChange(long hash) {
     if (walk != null) {
@@ -144,9 +152,9 @@ final class SlotTables extends EntryTables {
   }
 
   /** Stores the modified dict and adjusts the slot's key count by {@code more}. */
-  private void storeAfterChange(long hash, int more) {
+  private void storeAfterChange(long hash, long bytesBefore, int more) {
     int slot = SlotHashing.slotOf(hash);
-    dict.store(state(states, slot));
+    storeDict(state(states, slot), bytesBefore);
     counts.add(slot, more);
     packed[slot] = dict.packed();
     if (dict.isRehashing()) {
@@ -167,16 +175,18 @@ final class SlotTables extends EntryTables {
     if (!Dict.isStored(state)) {
       dict.create();
       dict.reserve(reserved);
-      dict.store(state);
+      storeDict(state, 0);
     }
-    loadForChange(hash).insert(entry, hash);
-    storeAfterChange(hash, 1);
+    long bytesBefore = loadForChange(hash).memoryBytes();
+    dict.insert(entry, hash);
+    storeAfterChange(hash, bytesBefore, 1);
   }
 
   @Override
   boolean removeEntry(long entry, long hash) {
-    boolean removed = loadForChange(hash).removeEntry(entry, hash);
-    storeAfterChange(hash, removed ? -1 : 0);
+    long bytesBefore = loadForChange(hash).memoryBytes();
+    boolean removed = dict.removeEntry(entry, hash);
+    storeAfterChange(hash, bytesBefore, removed ? -1 : 0);
     return removed;
   }
 
@@ -287,11 +297,12 @@ final class SlotTables extends EntryTables {
     int slot = rehashing.nextSetBit(0);
     if (slot >= 0) {
       long state = state(states, slot);
-      if (!loadDict(state).rehashStep(buckets)) {
+      long bytesBefore = loadDict(state).memoryBytes();
+      if (!dict.rehashStep(buckets)) {
         rehashing.clear(slot);
         packed[slot] = dict.packed();
       }
-      dict.store(state);
+      storeDict(state, bytesBefore);
     }
     return more || !rehashing.isEmpty();
   }
@@ -305,8 +316,9 @@ final class SlotTables extends EntryTables {
     int slot = (int) position & SlotHashing.SLOTS - 1;
     long state = state(states, slot);
     if (Dict.isStored(state)) {
-      long next = loadDict(state).compact(position >>> SlotHashing.SLOT_BITS, mover, relocation);
-      dict.store(state);
+      long bytesBefore = loadDict(state).memoryBytes();
+      long next = dict.compact(position >>> SlotHashing.SLOT_BITS, mover, relocation);
+      storeDict(state, bytesBefore);
       packed[slot] = dict.packed();
       if (next != 0) {
         return next << SlotHashing.SLOT_BITS | slot;
@@ -319,7 +331,12 @@ final class SlotTables extends EntryTables {
 
   @Override
   long entriesBytes() {
-    long bytes = super.entriesBytes() + SlabAllocator.accountedBytes(STATES_BYTES);
+    assert dictBytes == countDictBytes() : "the running total has drifted";
+    return super.entriesBytes() + SlabAllocator.accountedBytes(STATES_BYTES) + dictBytes;
+  }
+
+  private long countDictBytes() {
+    long bytes = 0;
     for (int slot = 0; slot < SlotHashing.SLOTS; slot++) {
       long state = state(states, slot);
       bytes += Dict.isStored(state) ? loadDict(state).memoryBytes() : 0;
@@ -336,6 +353,7 @@ final class SlotTables extends EntryTables {
     packed = new long[SlotHashing.SLOTS];
     rehashing.clear();
     reserved = 0;
+    dictBytes = 0;
     walk = null;
   }
 
@@ -347,10 +365,13 @@ final class SlotTables extends EntryTables {
     SlotCounts otherCounts = other.counts;
     long[] otherPacked = other.packed;
     BitSet otherRehashing = other.rehashing;
+    long otherDictBytes = other.dictBytes;
+    other.dictBytes = dictBytes;
     other.states = states;
     other.counts = counts;
     other.packed = packed;
     other.rehashing = rehashing;
+    dictBytes = otherDictBytes;
     states = otherStates;
     counts = otherCounts;
     packed = otherPacked;

@@ -272,6 +272,8 @@ class KeyspaceModelTest {
     }
 
     void check() {
+      // In cluster mode, an assertion in this call also recounts the bytes of all tables.
+      assertThat(fixture.keyspace.tableBytes()).isLessThanOrEqualTo(fixture.keyspace.usedBytes());
       for (int i = 0; i < DATABASES; i++) {
         Map<String, Content> expected = new HashMap<>(model.get(i));
         expected.values().removeIf(this::isPast);

@@ -19,6 +19,15 @@ public final class Decimal {
   private static final byte[] LONGEST_NEGATIVE =
       "9223372036854775808".getBytes(StandardCharsets.US_ASCII);
 
+  private static final long[] POWERS_OF_TEN = new long[19];
+
+  static {
+    POWERS_OF_TEN[0] = 1;
+    for (int i = 1; i < POWERS_OF_TEN.length; i++) {
+      POWERS_OF_TEN[i] = 10 * POWERS_OF_TEN[i - 1];
+    }
+  }
+
   private Decimal() {}
 
   /** Whether the bytes are the canonical text of a 64-bit number. */
@@ -73,13 +82,10 @@ public final class Decimal {
       return 20;
     }
     int sign = value < 0 ? 1 : 0;
-    long rest = Math.abs(value);
-    int digits = 1;
-    while (rest >= 10) {
-      rest /= 10;
-      digits++;
-    }
-    return sign + digits;
+    long magnitude = Math.abs(value) | 1;
+    // 1233 / 4096 is about log10(2). The estimate is the number of digits, or one less.
+    int estimate = (Long.SIZE - Long.numberOfLeadingZeros(magnitude)) * 1233 >>> 12;
+    return sign + estimate + (magnitude >= POWERS_OF_TEN[estimate] ? 1 : 0);
   }
 
   /**

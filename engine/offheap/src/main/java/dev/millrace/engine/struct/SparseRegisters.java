@@ -60,23 +60,41 @@ public final class SparseRegisters {
   }
 
   private boolean search(long address, int bytes, int register, int from, int fromFirst) {
-    index = register;
-    at = from;
-    first = fromFirst;
-    before = NONE;
-    firstBefore = 0;
-    beforeThat = NONE;
-    long end = address + bytes;
-    while (at < bytes) {
-      run = run(address + at, end);
-      if (register < first + run) {
-        return at + bytes(address + at) <= bytes;
+    // The loop uses local variables, because it would write fields to memory in every iteration.
+    int position = from;
+    int start = fromFirst;
+    int previous = NONE;
+    int previousStart = 0;
+    int secondPrevious = NONE;
+    while (position < bytes) {
+      int head = Memory.getByte(address + position);
+      int next = position + 1;
+      int length;
+      if (head < 0) {
+        length = (head & 3) + 1;
+      } else if (head < 0x40) {
+        length = head + 1;
+      } else if (next < bytes) {
+        length = ((head & 0x3f) << 8 | Memory.getByte(address + next) & 0xff) + 1;
+        next++;
+      } else {
+        return false;
       }
-      beforeThat = before;
-      before = at;
-      firstBefore = first;
-      at += bytes(address + at);
-      first += run;
+      if (register < start + length) {
+        index = register;
+        at = position;
+        first = start;
+        run = length;
+        before = previous;
+        firstBefore = previousStart;
+        beforeThat = secondPrevious;
+        return true;
+      }
+      secondPrevious = previous;
+      previous = position;
+      previousStart = start;
+      position = next;
+      start += length;
     }
     return false;
   }

@@ -15,12 +15,17 @@ import java.util.function.LongSupplier;
  */
 final class MemoryFacts implements MemoryStatus {
 
+  /** How long a reading of the RSS is reused, as in Redis. Each reading opens a file in /proc. */
+  private static final long RESIDENT_SAMPLE_MILLIS = 100;
+
   private final ProcessMemory process;
   private final Dataset dataset;
   private final Loading loading;
   private final ClientEviction clients;
   private final ScriptFootprint scripts;
   private final LongSupplier streamBytes;
+  private long residentBytes;
+  private long residentSampledMillis;
 
   /**
    * Creates the statistics view.
@@ -81,7 +86,12 @@ final class MemoryFacts implements MemoryStatus {
 
   @Override
   public long residentBytes() {
-    return process.residentBytes().orElseGet(this::reservedBytes);
+    long now = dataset.keyspace.clock().millis();
+    if (residentBytes == 0 || Math.abs(now - residentSampledMillis) >= RESIDENT_SAMPLE_MILLIS) {
+      residentBytes = process.residentBytes().orElseGet(this::reservedBytes);
+      residentSampledMillis = now;
+    }
+    return residentBytes;
   }
 
   @Override
@@ -107,5 +117,6 @@ final class MemoryFacts implements MemoryStatus {
   @Override
   public void purge() {
     dataset.memory.trim();
+    residentBytes = 0;
   }
 }
