@@ -25,10 +25,10 @@ public final class Slots {
   }
 
   /**
-   * Sets the slots whose keys are copies from another master. Those keys are hidden from clients,
-   * and only their master expires or evicts them.
+   * Marks the hash slots whose keys this node has copied from another master. The copies are hidden
+   * from clients. Only that other master decides when they expire or are evicted.
    *
-   * @param slots a live set that the caller may modify later
+   * @param slots the slot numbers; the set is not copied, so later changes to it take effect too
    */
   public void copies(BitSet slots) {
     tables.copies(slots);
@@ -70,8 +70,9 @@ public final class Slots {
    * @return the next cursor, 0 at the end
    */
   public long scan(int slot, long cursor, EntryVisitor visitor) {
-    // Run the database-wide scan, and stop when it leaves this hash slot. The low bits of its
-    // cursor are the slot number, so passing the slot number as the cursor starts the scan there.
+    // Reuse the database-wide scan, whose cursor has the slot number in its low bits. A cursor
+    // equal to the slot number starts at the beginning of that slot. Stop when the cursor moves on
+    // to another slot.
     long next = database.iteration().scan(cursor == 0 ? slot : cursor, visitor);
     return (next & SlotHashing.SLOTS - 1) == slot ? next : 0;
   }

@@ -20,12 +20,11 @@ final class StringChange {
   }
 
   /**
-   * Converts the string to raw bytes and zero-pads it to at least {@code newLength}. The caller may
-   * then write to {@code [from, newLength)}.
+   * Prepares a string for writes to the byte range {@code [from, newLength)}. The string is
+   * converted to raw bytes, and padded with zeros if it is too short.
    *
-   * @return the entry that now holds the string. If it is a new entry, the caller must update the
-   *     tables and free the old entry. The caller must not free the value, which the new entry has
-   *     taken over
+   * @return the entry that now holds the string. If this is a new entry, it has taken over the
+   *     value. The caller must then update the tables, and free the old entry without its value
    */
   long reserve(long entry, long from, long newLength) {
     long oldLength = Entry.valueLength(entry);

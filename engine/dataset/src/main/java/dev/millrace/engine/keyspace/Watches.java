@@ -109,7 +109,7 @@ public final class Watches implements AutoCloseable {
     boolean gone = database.present(keyAddress, keyLength, hash) == 0;
     Watch watch = key.first;
     while (watch != null) {
-      // Save the next link first, because flagging a watcher unlinks all its watches.
+      // Remember the next watch first, because forget() removes the current one from this list.
       Watch next = watch.nextOfKey;
       if (!watch.expired) {
         watch.watcher.changed = true;

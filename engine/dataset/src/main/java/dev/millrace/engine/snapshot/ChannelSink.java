@@ -43,8 +43,8 @@ class ChannelSink implements ValueSink {
   }
 
   /**
-   * Sets the key and metadata for the next value. The first call for that value must be {@link
-   * #type}.
+   * Sets the key and metadata of the next value. The caller must then begin the value with {@link
+   * #type}, which also writes this key.
    */
   void key(
       int ofDatabase, long address, int length, long expireAt, long idle, int accessFrequency) {

@@ -27,9 +27,9 @@ public final class Crc64 {
   private static final int BLOCK_BYTES = 4 * SLICES;
 
   /**
-   * The maximum number of blocks per call to {@link #updateInLanes}. With many short calls, the JIT
-   * compiler compiles that method early and only once. A long-running loop would need an extra
-   * compilation (on-stack replacement).
+   * The maximum number of blocks per call to {@link #updateInLanes}. The calls are kept short and
+   * frequent, so that the JIT compiler compiles that method early and only once. One long call
+   * would cause an extra compilation of its running loop (on-stack replacement).
    */
   private static final int BLOCKS_PER_CALL = 64;
 

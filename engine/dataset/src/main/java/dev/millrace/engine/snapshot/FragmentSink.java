@@ -3,12 +3,13 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.value.SliceSink;
 
 /**
- * Copies the parts of an incrementally saved value into {@link Fragment}s. The value's outline (the
- * frame) is written first, with gaps that are filled later.
+ * Writes a large value as {@link Fragment}s while a snapshot saves it incrementally. The value's
+ * outline, called the frame, is written first. The frame has gaps that are filled later; see {@link
+ * SliceSink}.
  *
- * <p>The gaps split the value into sections, which are numbered in file order for sorting. Section
- * 0 is the frame before the first gap, section 1 is the first gap, section 2 is the frame after
- * that gap, and so on.
+ * <p>Each fragment carries a section number, so that the fragments can be sorted into file order.
+ * Section 0 is the part of the frame before the first gap, section 1 is the first gap, section 2 is
+ * the next part of the frame, and so on.
  *
  * <p>Owned by: executor thread.
  */

@@ -66,8 +66,8 @@ public final class KeyspaceLoader implements RdbVisitor {
   }
 
   /**
-   * Sets the time (Unix milliseconds) that {@link #keysExpired} uses to count a key as expired.
-   * This does not affect which keys are loaded.
+   * Makes {@link #keysExpired} count the keys that expire before this time, in Unix milliseconds.
+   * The time does not affect which keys are loaded.
    */
   public KeyspaceLoader countingExpiredAt(long millis) {
     countedBefore = millis;
@@ -224,8 +224,8 @@ public final class KeyspaceLoader implements RdbVisitor {
     int length = entry.keyLength();
     long hash = keyspace.hash(entry.keyAddress(), length);
     if (shouldSkip(entry)) {
-      // The value must be parsed to find where it ends. Load it into a hidden database, and then
-      // delete it.
+      // The key is skipped, but its value must still be parsed to find where the value ends. Load
+      // the key into a hidden database, and delete the key again.
       Database aside = keyspace.aside();
       long past =
           type.load(rdbType, from, aside, entry.keyAddress(), length, hash, Database.NO_EXPIRY);

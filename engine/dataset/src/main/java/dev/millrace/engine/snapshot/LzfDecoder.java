@@ -81,8 +81,8 @@ final class LzfDecoder {
   }
 
   /**
-   * Copies 16 bytes as two 8-byte words. The first word is written before the second is read, so
-   * the target may start only 8 bytes after the source.
+   * Copies 16 bytes as two 8-byte words. The ranges may overlap if the target starts at least 8
+   * bytes after the source, because the first word is written before the second is read.
    */
   private static void copyTwoWords(long from, long to) {
     Memory.putLong(to, Memory.getLong(from));

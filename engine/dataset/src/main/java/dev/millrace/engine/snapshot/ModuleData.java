@@ -9,7 +9,7 @@ final class ModuleData {
 
   private ModuleData() {}
 
-  /** Skips a module's aux data and returns the name of its type. */
+  /** Skips a module's aux data, which belongs to no key. Returns the name of the module type. */
   static String skipBesideKeys(RdbInput in) throws IOException {
     long id = in.readNumber("a module's identity");
     skip(in);

@@ -111,9 +111,9 @@ final class RdbInput implements AutoCloseable {
   private long crcIn(RdbChunk part) {
     long consumed = base + position - part.address();
     if (consumed <= 0) {
-      // The read position is still in the previous chunk's data, so this chunk cannot supply the
-      // checksum. That never happens at the end of an RDB, where the EOF opcode has been read from
-      // this chunk.
+      // No byte of this chunk has been consumed yet, and the previous chunk has already been
+      // released. This cannot happen when the checksum is verified at the end of an RDB, because
+      // the EOF opcode has just been read from this chunk.
       throw new IllegalStateException("the checksum of bytes that were given back");
     }
     return checksum ? Crc64.update(part.crcBefore, part.address(), consumed) : part.crcBefore;

@@ -28,8 +28,9 @@ import java.util.StringJoiner;
  */
 public final class RdbReader implements AutoCloseable {
   /**
-   * The prefix of the aux field that reports an unfinished Valkey slot import. The import's name
-   * follows the prefix. The field's value lists the first and last slot of each range.
+   * A name prefix for aux fields. The reader reports each unfinished Valkey slot import as an aux
+   * field, whose name is this prefix plus the import's name. The field's value lists the first and
+   * last slot of each imported range.
    */
   public static final String SLOT_IMPORT_FIELD = "slot-import:";
 
@@ -147,7 +148,7 @@ public final class RdbReader implements AutoCloseable {
     return told;
   }
 
-  /** The version in the header, once {@link #read} has begun; 0 before. */
+  /** Returns the RDB version, or 0 if {@link #read} has not parsed the header yet. */
   public int version() {
     return version;
   }

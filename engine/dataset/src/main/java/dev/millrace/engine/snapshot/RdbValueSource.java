@@ -47,8 +47,11 @@ final class RdbValueSource implements ValueSource {
   private long bytes;
 
   /**
-   * @param holder the buffer for strings that cannot be read in place
-   * @param untrusted whether a client sent the bytes
+   * Creates a source that reads from the given RDB input.
+   *
+   * @param holder receives the strings that cannot be used directly from the input buffer, such as
+   *     compressed ones
+   * @param untrusted whether the input comes from a client
    */
   RdbValueSource(RdbInput in, GrowingBuffer holder, boolean untrusted) {
     this.in = in;
@@ -100,7 +103,8 @@ final class RdbValueSource implements ValueSource {
 
   @Override
   public boolean annotation() throws IOException {
-    // As in Redis, unrecognized bytes after the value in a DUMP payload are ignored.
+    // In a DUMP payload (untrusted input), an annotation starts with ANNOTATION_MARK. Any other
+    // bytes after the value are ignored, as in Redis.
     boolean follows =
         untrusted
             ? in.buffered() >= Long.BYTES && eightBytes() == PayloadSink.ANNOTATION_MARK

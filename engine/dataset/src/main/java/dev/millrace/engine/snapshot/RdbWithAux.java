@@ -34,9 +34,9 @@ public final class RdbWithAux implements ReadableByteChannel {
       ByteBuffer.allocate(ZEROS.length).order(ByteOrder.LITTLE_ENDIAN).limit(0);
   private Stage stage = Stage.MAGIC;
 
-  // The correction for the stored checksum: the CRC with the inserted field, XORed with the CRC
-  // without it. Later bytes are the same in both versions, and a CRC is linear, so their content
-  // cancels out. This value is therefore updated as if each later byte were zero.
+  // Inserting the field changes the RDB's checksum. This is the XOR of the old and the new CRC so
+  // far, and is used to correct the stored checksum. A CRC is linear, so the bytes after the field
+  // cancel out in the XOR. Only their number matters, so they are processed as zeros.
   private long difference;
   private int headLeft;
 

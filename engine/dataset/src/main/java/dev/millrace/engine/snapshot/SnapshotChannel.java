@@ -33,8 +33,9 @@ public final class SnapshotChannel {
 
   private static final long NAP_NANOS = 1_000_000_000L;
 
-  // The queue sizes for isBehind(), isCrowded() and isPressed(), as multiples of softBytes. They
-  // are far apart, so that work that pauses at one threshold cannot fill the queue up to the next.
+  // The queue sizes at which isBehind(), isCrowded() and isPressed() become true, as multiples of
+  // softBytes. An activity that pauses at one threshold may overshoot it. The thresholds are far
+  // apart, so that the overshoot cannot reach the next one.
   private static final int BEHIND_FACTOR = 2;
   private static final int CROWDED_FACTOR = 3;
   private static final int PRESSED_FACTOR = 4;
@@ -175,8 +176,8 @@ public final class SnapshotChannel {
 
   /** Starts a {@link Fragment} in the SLICES lane. */
   void beginFragment(int value, int kind, int gap, long high, long low) {
-    // Reserve space for the fragment's first data as well as its header. The LAST fragment of a
-    // value holds only an end marker, so it then never spans two chunks.
+    // Require room for the header plus a little data. This keeps the LAST fragment of a value
+    // within one chunk, because its only data is a short end marker.
     int bytes = Fragment.HEADER_BYTES + SnapshotChunk.HEAD_BYTES;
     SnapshotChunk chunk = slices;
     if (chunk == null || chunk.room() < bytes) {
@@ -188,7 +189,10 @@ public final class SnapshotChannel {
     }
   }
 
-  /** Makes the data that is added next to the SLICES lane belong to the value with this ID. */
+  /**
+   * Switches the SLICES lane to the value with this ID. Starts a new fragment if the current
+   * fragment belongs to another value.
+   */
   void continueValue(int value) {
     if (value != slicedValue) {
       beginFragment(value, Fragment.CONTINUED, 0, 0, 0);
@@ -209,8 +213,9 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Like {@link #put}, but the value follows through {@link #part} and {@link #bytes}, ending with
-   * {@link SnapshotChunk#PART_END}. The parts are dropped if the snapshot has failed.
+   * Starts an entry whose value is written in parts. This method adds the key and its metadata, as
+   * {@link #put} does. The caller then adds the value with {@link #part} and {@link #bytes}, and
+   * ends it with {@link SnapshotChunk#PART_END}. The parts are dropped if the snapshot has failed.
    */
   void beginValue(
       SnapshotLane lane,
@@ -386,16 +391,17 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Whether the snapshot thread is falling behind the write commands, which queue the old versions
-   * of the entries that they change. True if the queue is longer than the keyspace scan alone could
-   * make it.
+   * Whether write commands fill the queue faster than the snapshot thread drains it. A write
+   * command queues the old version of each unsaved entry that it changes. The keyspace scan alone
+   * cannot make this true, because the scan pauses at a smaller queue size.
    */
   boolean isBehind() {
     return (long) full.size() * CHUNK_BYTES > BEHIND_FACTOR * softBytes;
   }
 
   /**
-   * Whether the queue is so long that chunks should be spilled to disk, to avoid pausing writers.
+   * Whether the queue is so long that write commands may soon have to wait. The snapshot thread
+   * then moves chunks to a scratch file, which is faster than encoding them.
    */
   boolean isPressed() {
     return (long) full.size() * CHUNK_BYTES > PRESSED_FACTOR * softBytes;

@@ -274,9 +274,9 @@ public final class SnapshotFile {
   }
 
   /**
-   * Limits the rate at which the snapshot is written, which also slows down the keyspace scan.
-   * Write commands add the old versions of entries to the snapshot queue. If they start to fill the
-   * queue, the limit is suspended.
+   * Limits the rate at which the snapshot is written, which also slows down the keyspace scan. The
+   * limit is suspended while write commands are filling up the snapshot queue ({@link
+   * SnapshotChannel#isBehind}).
    */
   private final class Limited implements WritableByteChannel {
     private final WritableByteChannel to;

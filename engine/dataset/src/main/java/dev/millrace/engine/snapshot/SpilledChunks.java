@@ -13,13 +13,13 @@ import java.util.PriorityQueue;
  * Holds snapshot data in a scratch file until it can be encoded.
  *
  * <p>RDB stores each value contiguously, but the fragments of large values arrive interleaved and
- * out of order. A large value therefore waits here until it is complete. Ordinary ({@link
- * SnapshotLane#MAIN}) chunks also wait here if write commands produce them faster than they can be
- * encoded.
+ * out of order. A large value therefore stays in the scratch file until all its fragments have
+ * arrived. Ordinary ({@link SnapshotLane#MAIN}) chunks also go to the file if write commands
+ * produce them faster than they can be encoded.
  *
- * <p>This needs little heap memory. A fragment that continues the previous one is linked to it
- * inside the file. Only a fragment that starts at a new position needs a small record on the heap,
- * and a value has at most one of those per page or node.
+ * <p>Tracking the fragments takes little heap memory. Consecutive fragments of a value are linked
+ * into a chain inside the file, and the heap holds only one small record per chain. There is at
+ * most one chain for each page or node of the value.
  *
  * <p>Owned by: snapshot thread.
  */
@@ -43,7 +43,7 @@ final class SpilledChunks implements AutoCloseable {
   /** Spilled data that is ready to be encoded incrementally. */
   @FunctionalInterface
   private interface Ready {
-    /** Encodes about one chunk's worth; returns whether more remains. */
+    /** Encodes about one chunk of the data, and returns whether more remains. */
     boolean encodeSome() throws IOException;
   }
 

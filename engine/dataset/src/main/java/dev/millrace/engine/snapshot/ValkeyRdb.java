@@ -36,7 +36,7 @@ public final class ValkeyRdb {
   private static final byte[] SIGNATURE_OF_VALKEY =
       ascii("VALKEY%03d".formatted(RdbFormat.VERSION_VALKEY));
 
-  /** Receives the byte range replacements that convert the file, in file order. */
+  /** Receives the edits that convert the file, in file order. Each edit replaces one byte range. */
   private interface Edits {
     void replace(long from, long to, byte[] bytes) throws IOException;
   }
@@ -64,10 +64,12 @@ public final class ValkeyRdb {
   }
 
   /**
-   * Writes the converted file.
+   * Writes the converted file. The original is read through two channels: one to parse it, and one
+   * to copy its unchanged bytes.
    *
-   * @param file a file for which {@link #convertedBytes} has returned a length
-   * @param again the same file, read independently
+   * @param file the channel to parse; {@link #convertedBytes} must have returned a length for this
+   *     file
+   * @param again a second channel on the same file
    */
   public static void convert(ReadableByteChannel file, ReadableByteChannel again, OutputStream out)
       throws IOException {

@@ -15,8 +15,8 @@ import java.io.IOException;
 public interface ModuleType extends StoredType {
   /**
    * Creates a plugin's value type for one keyspace. Plugins register their factories in {@code
-   * META-INF/services}. Every keyspace in a process, even that of a tool, therefore finds the same
-   * types and gives them the same type numbers.
+   * META-INF/services}. All keyspaces in a process therefore have the same types with the same type
+   * numbers. This includes keyspaces that the command-line tools create.
    */
   interface Factory {
     /**
@@ -31,9 +31,9 @@ public interface ModuleType extends StoredType {
   /**
    * Whether {@link #load} can read this encoding version.
    *
-   * <p>A value with another version may be skipped during loading, so that its key is missing. A
-   * replayed command must not create that key again, because the key would hold only part of the
-   * original value.
+   * <p>If not, the loader may skip the key. The master or the AOF may later supply a command that
+   * modifies the skipped key. The plugin must not let that command create the key, because the new
+   * value would lack the skipped data.
    */
   boolean readsVersion(int version);
 

@@ -25,8 +25,9 @@ public final class Sample {
   }
 
   /**
-   * One step of uniform selection sampling: returns whether to select the next item. Updates {@code
-   * left[0]}, the items remaining, and {@code left[1]}, the items still wanted.
+   * Decides at random whether the next item joins the sample, giving every item the same chance.
+   * {@code left[0]} counts the items not yet visited, and {@code left[1]} counts the items still to
+   * be selected. This method updates both counts.
    */
   public static boolean takesNext(long[] left, RandomGenerator random) {
     boolean taken = random.nextLong(left[0]--) < left[1];

@@ -20,15 +20,15 @@ public interface SliceSink extends ValueSink {
   int leaveGap();
 
   /**
-   * Sets the position of the data that follows to the range {@code [from, to)} of a gap (see {@link
-   * #leaveGap}). The range may be in any unit, such as bytes.
+   * Selects where the next writes go: to the range {@code [from, to)} within a gap (see {@link
+   * #leaveGap}). The range may use any unit, such as bytes.
    */
   void atRange(int gap, long from, long to);
 
   /**
-   * Sets the position of the data that follows within a gap (see {@link #leaveGap}). The parts of a
-   * gap are sorted by the unsigned 128-bit number made of {@code high} and {@code low}, which must
-   * be unique.
+   * Starts a new part within a gap (see {@link #leaveGap}). The next writes go to this part.
+   * Together, {@code high} and {@code low} form an unsigned 128-bit sort key, which determines the
+   * order of the parts. Each part of a gap must have a different sort key.
    */
   void atKey(int gap, long high, long low);
 

@@ -28,10 +28,10 @@ public interface StoredType extends ValueType {
   }
 
   /**
-   * Starts a point-in-time save of the value while commands continue to modify it. The value's
-   * outline is written immediately. Each part is written when the returned {@link Walk} reaches it,
-   * or just before the part changes. {@link #isBeingSaved} is true until {@link Walk#advance}
-   * returns false.
+   * Starts saving the value as it is now, while commands continue to modify it. This method writes
+   * only the value's outline, such as its length (see {@link SliceSink}). The returned {@link Walk}
+   * then writes the content part by part. A part that is about to change is written early. {@link
+   * #isBeingSaved} is true until {@link Walk#advance} returns false.
    */
   default Walk startSaving(long entry, SliceSink to) {
     throw new UnsupportedOperationException(name() + " is saved at once");

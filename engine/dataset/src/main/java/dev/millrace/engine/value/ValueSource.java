@@ -11,8 +11,8 @@ import java.io.IOException;
  */
 public interface ValueSource {
   /**
-   * Reads a non-negative length-encoded number. It is untrusted, so allocate only as elements
-   * actually arrive.
+   * Reads a non-negative number in RDB length encoding, such as an element count. The number may be
+   * corrupt, so do not use it to preallocate memory. Allocate as the elements are read instead.
    */
   long length() throws IOException;
 
@@ -40,10 +40,10 @@ public interface ValueSource {
   int oneByte() throws IOException;
 
   /**
-   * Reads the next {@link ValueSink#annotation} that follows the value, in the same way as {@link
-   * #string}.
+   * Reads the value's next {@link ValueSink#annotation}. As with {@link #string}, the result is
+   * available through {@link #address} and {@link #bytes}.
    *
-   * @return false if no annotation follows
+   * @return false if there are no more annotations
    */
   default boolean annotation() throws IOException {
     return false;

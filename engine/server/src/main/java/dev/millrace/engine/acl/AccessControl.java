@@ -113,7 +113,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * Sets the listener called when the authentication requirement for new clients may have changed.
+   * Sets a listener that runs whenever the result of {@link #isOpen} may have changed. That method
+   * tells whether new clients can run commands without authenticating.
    */
   public void onOpennessChange(Runnable listener) {
     this.onOpenness = listener;
@@ -300,9 +301,10 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * ACL SETUSER: applies all rules, or none.
+   * Implements ACL SETUSER. If any rule is invalid, no rule is applied.
    *
-   * @param caller gets its reply even if the new rules disconnect it
+   * @param caller the client that sent the command; if the new rules disconnect this client, it
+   *     still gets its reply first
    * @throws CommandError with Redis's text for the first rule that cannot be applied
    */
   void set(String name, List<String> words, Client caller) {
@@ -429,11 +431,12 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * Applies the content of the ACL file atomically. Users missing from the file are deleted, and
-   * {@code default} is unrestricted unless the file defines it.
+   * Atomically replaces all users with those of the ACL file. If the file does not define the user
+   * {@code default}, that user gets all permissions.
    *
    * @param file the file name, for error messages
-   * @param caller gets its reply even if the new rules disconnect it; null at startup
+   * @param caller the client that sent ACL LOAD, or null at startup; if the new rules disconnect
+   *     this client, it still gets its reply first
    */
   public void load(String content, String file, @Nullable Client caller) throws AclException {
     try {
@@ -449,8 +452,9 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   private void replaceUsers(Map<String, AclUser> loaded, @Nullable Client caller) {
     for (AclUser known : List.copyOf(users.values())) {
       AclUser changed = loaded.get(known.name());
-      // With redis-version 7.0, only the default user is updated in place. As in Redis 7.0, all
-      // other users have their clients disconnected, even if their rules are unchanged.
+      // Update the user in place, so that its clients can stay connected. With redis-version 7.0,
+      // do this only for the default user: Redis 7.0 disconnects the clients of all other users,
+      // even if their rules are unchanged.
       if (changed != null && (known == defaultUser || !commands.version().isRedis70())) {
         replace(known, changed, caller);
       } else {

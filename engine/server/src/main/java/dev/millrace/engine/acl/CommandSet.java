@@ -54,7 +54,10 @@ final class CommandSet {
     return everything || bits.get(command.number());
   }
 
-  /** The first arguments with which an otherwise denied command is allowed. */
+  /**
+   * Returns the values of the first argument that make a denied command allowed. For example, after
+   * the rule {@code +select|0}, the result for SELECT contains "0".
+   */
   List<String> firstArguments(Command command) {
     return firstArguments.getOrDefault(command.number(), List.of());
   }
@@ -78,7 +81,7 @@ final class CommandSet {
     rules.add(added);
   }
 
-  /** Allows or denies everything, commands of later releases included. */
+  /** Allows or denies all commands, including those that future releases add. */
   void setAll(boolean allowed, Collection<Command> commands) {
     bits.clear();
     firstArguments.clear();

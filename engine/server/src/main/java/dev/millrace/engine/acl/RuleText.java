@@ -108,9 +108,10 @@ final class RuleText {
   }
 
   /**
-   * Picks the next category to allow or deny in the rule text, or returns null if none qualifies. A
-   * category qualifies if its rule gives the right result for more than half of its commands. The
-   * category with the fewest wrong results wins.
+   * Picks the category for the next rule, such as {@code +@read}, or returns null if none
+   * qualifies. For an allow rule, a category qualifies if more than half of its commands still need
+   * to be allowed. Among those categories, the one with the fewest other commands wins. Deny rules
+   * are chosen in the same way.
    */
   private @org.jspecify.annotations.Nullable String closest(
       CommandSet left, boolean additive, Set<String> applied) {

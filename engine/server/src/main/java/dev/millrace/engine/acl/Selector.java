@@ -79,9 +79,9 @@ final class Selector {
 
   private boolean allowsKeys(Command command, Request request, int at) {
     List<KeySpec> specs = command.keySpecs();
-    // The fast path below checks each key spec on its own. If any spec depends on the arguments,
-    // let KeyFinder find all keys instead. For example, MIGRATE's key argument is not a key when
-    // KEYS is given.
+    // The fast path below handles only simple ranges of keys with fixed flags. If the command has
+    // any other key spec, use KeyFinder for all of its keys, because one spec can affect another.
+    // For example, MIGRATE ignores its single key argument when KEYS is given.
     for (int i = 0; i < specs.size(); i++) {
       if (!isPlain(specs.get(i))) {
         return allowsFoundKeys(command, request, at);

@@ -205,7 +205,8 @@ public final class CommandCommands implements CommandGroup {
   }
 
   private static List<KeyFinder.Key> keysOf(Command command, Call call) {
-    // Only script commands tolerate zero keys or an invalid key count.
+    // If there are no keys or numkeys is invalid, return an empty list for a script command such as
+    // EVAL. For any other command, report an error.
     boolean mayHaveNone = command.has(CommandFlag.NO_MANDATORY_KEYS);
     try {
       List<KeyFinder.Key> keys = KeyFinder.find(command, call.request(), 2);

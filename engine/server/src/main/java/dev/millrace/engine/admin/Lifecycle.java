@@ -38,8 +38,8 @@ public interface Lifecycle {
   boolean abortShutdown();
 
   /**
-   * Starts the timer of a forced shutdown. When it expires, the server exits even if the executor
-   * hangs. May be called from any thread.
+   * Starts the timer that limits how long a forced shutdown may take. When the timer expires, the
+   * server exits even if the executor hangs. May be called from any thread.
    */
   default void forcing() {}
 }

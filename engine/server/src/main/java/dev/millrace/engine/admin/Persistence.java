@@ -13,8 +13,8 @@ public interface Persistence {
     /** An operation of the same kind is in progress. */
     ALREADY,
     /**
-     * A different operation is in progress, such as an AOF rewrite when BGSAVE is called. The
-     * caller did not ask to schedule its request for later.
+     * The request was refused, because a different operation is in progress and the caller did not
+     * ask to wait. An example is BGSAVE without SCHEDULE during an AOF rewrite.
      */
     BUSY
   }

@@ -132,7 +132,7 @@ public final class DuplexSocket {
         unsentBytes.addAndGet(-bytes.length);
       }
     } catch (IOException | InterruptedException e) {
-      // Closing makes the reading thread fail too, and that thread reports the lost connection.
+      // Just close the socket. The reading thread then fails too, and reports the lost connection.
       closeSocket();
     }
   }

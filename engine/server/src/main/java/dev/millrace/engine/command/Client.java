@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The executor's state for one connection: selected database, protocol, transaction and replies.
  *
- * <p>The executor holds at most one request batch per client. If a command cannot complete yet
- * (WAIT, CLIENT PAUSE, unread output), the batch is kept here with the index at which to resume.
+ * <p>The executor works on at most one batch of requests per client. A command may have to wait,
+ * for example in WAIT, during CLIENT PAUSE, or until the client has read earlier replies. This
+ * object then keeps the batch, and the index of the command at which to resume.
  *
  * <p>Owned by: executor thread.
  */
@@ -49,7 +50,10 @@ public final class Client {
       client.reply().error(error);
     }
 
-    /** Must unregister the client. Called on a disconnect, a timeout or a forced unblock. */
+    /**
+     * Called when the blocked client disconnects, times out or is forcibly unblocked. The
+     * implementation must remove the client from its own records of waiting clients.
+     */
     void abandoned(Client client);
 
     /**
@@ -66,9 +70,9 @@ public final class Client {
     }
 
     /**
-     * Whether the wait could last forever, as in BLPOP. If so, it is cancelled when the client
-     * closes its sending side. If not, the client is waiting for server work such as SAVE, and
-     * still gets its reply after such a half-close.
+     * Whether the wait could last forever, as in BLPOP. Such a wait is cancelled if the client
+     * half-closes its connection (shuts down its sending side). Other waits, such as for SAVE,
+     * continue after a half-close, and the client still gets its reply.
      */
     default boolean isOpenEnded() {
       return true;
@@ -399,14 +403,18 @@ public final class Client {
   }
 
   /**
-   * Records that the client published a message. Publishing is replicated like a write, but its
-   * reply does not depend on any key.
+   * Records that the client has published a Pub/Sub message. The message is replicated like a
+   * write, so {@link #sawData} becomes true. The reply depends on no key, so {@link #sawKeys} does
+   * not change.
    */
   public void published() {
     seen = seen == Seen.NOTHING ? Seen.CHANNELS : seen;
   }
 
-  /** Like {@link #sawData}, but false if the client has only {@link #published} messages. */
+  /**
+   * Whether the client's unsent replies may depend on keys. Unlike {@link #sawData}, this ignores
+   * Pub/Sub messages that the client has {@link #published}.
+   */
   public boolean sawKeys() {
     return seen == Seen.KEYS;
   }
@@ -536,7 +544,11 @@ public final class Client {
     this.tracking = value;
   }
 
-  /** Buffers a push message while CLIENT REPLY is dropping replies; see {@link #releaseAside}. */
+  /**
+   * Buffers a push message for a client that has turned off replies with CLIENT REPLY. If written
+   * now, the message would be discarded with the current reply. {@link #releaseAside} writes it
+   * later.
+   */
   public void putAside(long address, long bytes) {
     if (deferredMessages == null) {
       deferredMessages = new DeferredMessages();
@@ -545,8 +557,8 @@ public final class Client {
   }
 
   /**
-   * Writes the messages buffered by {@link #putAside}. Do not call while the current reply may
-   * still be dropped.
+   * Writes the push messages that {@link #putAside} has buffered. If the current reply is to be
+   * discarded, discard it first, or the messages would be lost with it.
    */
   public void releaseAside() {
     if (deferredMessages != null) {

@@ -118,11 +118,12 @@ public final class Clients {
   }
 
   /**
-   * Unblocks a client whose reply has been written. Its remaining pipelined commands run in this
-   * executor loop iteration.
+   * Unblocks a client whose reply has been written. The client's remaining pipelined commands run
+   * in this executor loop iteration.
    *
-   * @param replyMark {@link dev.millrace.engine.protocol.ReplyWriter#bytesPending} before the reply
-   *     was written; used to drop the reply if CLIENT REPLY has disabled replies
+   * @param replyMark the value that {@link dev.millrace.engine.protocol.ReplyWriter#bytesPending}
+   *     returned before the reply was written. If CLIENT REPLY has turned off replies, the output
+   *     is truncated to this length
    */
   public void unblock(Client client, long replyMark) {
     assert client.isBlocked();

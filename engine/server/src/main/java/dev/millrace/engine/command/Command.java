@@ -268,9 +268,10 @@ public final class Command implements KnownCommand {
   }
 
   /**
-   * Returns the command whose flags apply to this request, which is usually this command itself. A
-   * script, however, can declare whether it writes, needs memory or may read stale data. The result
-   * is then a stand-in command with those flags.
+   * Returns the command whose flags should be checked for this request. Usually, the result is this
+   * command itself. A script can declare its own flags, though: whether it writes, needs memory or
+   * may read stale data. For such a script, the result is a placeholder command that carries those
+   * flags.
    */
   public Command judged(Request request) {
     if (judgement == null || !accepts(request.argc())) {
@@ -534,7 +535,10 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** Sets a custom key finder, for a command whose key specs are "unknown". */
+    /**
+     * Sets a function that finds the command's keys. Use it if key specs cannot describe the key
+     * positions, as for MILLRACE ONCE.
+     */
     public Builder keysOf(Keys finder) {
       this.keysOf = finder;
       return this;

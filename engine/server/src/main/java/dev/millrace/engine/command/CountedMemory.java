@@ -24,7 +24,10 @@ public final class CountedMemory {
     return maxmemoryBytes + bufferedBytes;
   }
 
-  /** Updates a client's usage and applies the difference to the total. */
+  /**
+   * Records this client's current memory usage, and adjusts the total for all clients ({@code sum})
+   * by the difference.
+   */
   public void update(long maxmemory, long buffered, CountedMemory sum) {
     if (retired) {
       return;

@@ -6,8 +6,8 @@ import java.util.Arrays;
 
 /**
  * Buffers push messages for a client that has turned off replies with CLIENT REPLY. The server
- * discards whatever is written to such a client during its command, so the messages must be written
- * afterwards.
+ * suppresses a reply by discarding all output that the client got during the command. Push messages
+ * must still be delivered, so they wait in this buffer until the command has ended.
  *
  * <p>Owned by: executor thread.
  */

@@ -26,8 +26,9 @@ public final class ExpiredFields {
   }
 
   /**
-   * Adds an expired field to the event being collected. Outside {@link #begin} and {@link #end},
-   * publishes an event for that field immediately.
+   * Reports an expired hash field. Between calls to {@link #begin} and {@link #end}, the fields are
+   * collected into one event. At any other time, the field gets its own event, which is published
+   * immediately.
    */
   void add(Call call, Database database, long key, int keyLength, long field, int fieldLength) {
     if (state == State.IDLE) {

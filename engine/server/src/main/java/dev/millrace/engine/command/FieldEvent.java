@@ -29,7 +29,10 @@ public final class FieldEvent {
     return wanted ? add(call.address(argument), call.length(argument)) : this;
   }
 
-  /** Adds a field, whose bytes must stay in place until the event is published. */
+  /**
+   * Adds a field name. The name is not copied, so its memory must stay valid until the event is
+   * published.
+   */
   public FieldEvent add(long address, int length) {
     if (wanted) {
       if (2 * count == fields.length) {

@@ -21,8 +21,8 @@ public interface KeyEventListener {
       FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {}
 
   /**
-   * Whether any of these event classes is enabled. Called only for events that are costly to
-   * detect.
+   * Whether keyspace notifications are enabled for any of these event classes. Commands check this
+   * only if detecting the event would be expensive.
    */
   default boolean wants(int eventClasses) {
     return false;

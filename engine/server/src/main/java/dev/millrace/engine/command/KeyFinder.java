@@ -184,8 +184,9 @@ public final class KeyFinder {
   }
 
   /**
-   * Finds keys as Redis's legacy fallback does when numkeys is invalid. The fallback parses numkeys
-   * like C's {@code atoi}, lists the destination key last, and reports no flags.
+   * Finds the keys of a command whose numkeys argument is invalid. Redis falls back to its legacy
+   * key lookup in this case, and this method imitates that lookup. It parses numkeys leniently like
+   * C's {@code atoi}, lists the destination key last, and reports no key flags.
    */
   private static List<Key> countedLoosely(Request request, int argument, List<Key> before) {
     Matcher number = LEADING_NUMBER.matcher(request.text(argument));

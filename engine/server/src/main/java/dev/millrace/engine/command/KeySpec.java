@@ -3,16 +3,19 @@ package dev.millrace.engine.command;
 import java.util.List;
 
 /**
- * The positions of a command's keys among its arguments; the command name has index 0.
+ * The positions of a command's keys among its arguments. The command name has index 0.
  *
- * @param beginIndex fixed index of the first key; -1 if it is located by {@code keyword} or unknown
+ * @param beginIndex the index of the first key; -1 if the key follows a keyword, or if its position
+ *     is unknown
  * @param keyword the keyword that precedes the first key, or empty
- * @param keywordFrom index at which the keyword search starts (negative: from the end)
+ * @param keywordFrom the index at which the search for the keyword starts; a negative index counts
+ *     from the end
  * @param find how the remaining keys are found
- * @param lastKey for RANGE: the last key relative to the first (negative: from the end of the
- *     arguments)
- * @param step for RANGE and KEYNUM: distance from one key to the next
- * @param limit for RANGE with a negative last key: 2 means "the first half only", 0 no limit
+ * @param lastKey for RANGE, the distance from the first key to the last; a negative value counts
+ *     from the end of the arguments instead
+ * @param step for RANGE and KEYNUM, the distance from one key to the next
+ * @param limit applies to RANGE if {@code lastKey} is negative. A limit of 2 means that only the
+ *     first half of the remaining arguments are keys, as in XREAD. 0 means no limit
  * @param flags Redis's key flags: RO, RW, OW, RM, access, update, insert, delete, not_key,
  *     incomplete, variable_flags
  * @param notes a remark shown by COMMAND INFO, or empty

@@ -4,8 +4,9 @@ import dev.millrace.engine.keyspace.KeyTable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a client blocked on keys, from {@link KeyWaiters#await} until it is served, times
- * out, is unblocked by another client, or disconnects.
+ * The state of a client that is blocked on keys, as in BLPOP. {@link KeyWaiters#await} starts the
+ * wait. The wait ends when the client is served, times out, is unblocked by another client, or
+ * disconnects.
  *
  * <p>Owned by: executor thread.
  */

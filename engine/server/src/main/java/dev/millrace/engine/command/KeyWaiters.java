@@ -57,8 +57,9 @@ public final class KeyWaiters implements AutoCloseable {
   @FunctionalInterface
   public interface Server {
     /**
-     * Runs a blocked client's attempt on the key at index {@code argument}.
+     * Retries a blocked client's command on one of its keys.
      *
+     * @param argument the index of that key in the request
      * @return whether a reply was written, which ends the wait
      */
     boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument);
@@ -240,7 +241,8 @@ public final class KeyWaiters implements AutoCloseable {
         }
         place = next;
       }
-      // Clear the flag last, so that changes by the served clients do not requeue the key.
+      // Clear the flag only now. The commands that were just served may have changed this key, and
+      // the flag kept those changes from adding the key to the ready queue again.
       key.ready = false;
     }
   }

@@ -80,7 +80,8 @@ public final class MigratingKeys {
       return false;
     }
     Command judged = command.judged(request);
-    // A script may write to undeclared keys, and FLUSHALL writes without naming any key.
+    // A command that can write to keys without naming them must always wait. Examples are FLUSHALL,
+    // and a script that is not read-only.
     boolean mayWriteAnyKey =
         command.has(CommandFlag.NO_MANDATORY_KEYS)
             ? judged.isWrite() || !judged.has(CommandFlag.READONLY)

@@ -64,8 +64,8 @@ public enum MigrationLabel {
   }
 
   /**
-   * Whether this PING labels writes that ran as one transaction. Otherwise the surrounding
-   * MULTI/EXEC only groups independent commands under one label.
+   * Whether the writes after this PING originally ran as one transaction. If false, they were
+   * independent commands, and were wrapped in MULTI/EXEC only to share one label.
    */
   public boolean isOfTransaction(Request ping) {
     return ping.is(1, transaction);

@@ -35,8 +35,8 @@ public final class Overwrites {
   /** Like {@link #after(Call, int, int)}, for a key in the given database. */
   public static void after(Call call, Database database, int key, int before) {
     long address = call.address(key);
-    // Use present(), which also finds expired keys. The old value was overwritten even if the new
-    // one has already expired.
+    // Use present(), because it also finds expired keys. The event must be published even if the
+    // new value has already expired.
     long entry =
         before == NOTHING ? 0 : database.present(address, call.length(key), call.keyHash(key));
     if (entry == 0) {

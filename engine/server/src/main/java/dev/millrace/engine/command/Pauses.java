@@ -10,12 +10,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a command must wait before it runs, and tracks the waiting clients.
+ * Decides whether a command must wait before it runs, and tracks the waiting clients. There are two
+ * kinds of wait.
  *
- * <p>{@code CLIENT PAUSE}, a failover or a shutdown (see {@link Holder}) <em>pauses the
- * server</em>. The dataset must then not change, so expiry, eviction and replication from a master
- * stop too. In contrast, disk backpressure, a slot handoff and {@code MIGRATE} only delay some
- * commands, for a bounded time.
+ * <p>The whole server is <em>paused</em> during {@code CLIENT PAUSE}, a failover or a shutdown (see
+ * {@link Holder}). The dataset must not change during a pause, so expiry, eviction and replication
+ * from a master stop too.
+ *
+ * <p>Individual commands are <em>delayed</em> by disk backpressure, a slot handoff or {@code
+ * MIGRATE}. These delays last for a bounded time.
  *
  * <p>Owned by: executor thread.
  */
@@ -48,8 +51,8 @@ public final class Pauses {
   public enum Held {
     NOTHING,
     /**
-     * Delays commands that may modify the dataset. Used when writing the AOF falls behind, to limit
-     * how much data a crash can lose.
+     * Delays commands that may modify the dataset. Used when too much data is waiting to be written
+     * to the AOF, to limit how much a crash can lose.
      */
     DATA_WRITES,
     /**
@@ -73,7 +76,7 @@ public final class Pauses {
   private final MigratingKeys migratingKeys = new MigratingKeys();
   private HeldWrites handoffs = HeldWrites.NONE;
   private Held forDisk = Held.NOTHING;
-  // The CLIENT PAUSE deadline; reset to 0 when the pause is found to have expired.
+  // The time at which CLIENT PAUSE ends, or 0. After that time, expire() resets this field to 0.
   private long untilMillis;
   private boolean writesOnly;
   private Consumer<Boolean> onPause = _ -> {};
@@ -105,9 +108,9 @@ public final class Pauses {
    * command.
    */
   public Reason of(Client client, Request request, @Nullable Command command, long nowMillis) {
-    // If CLIENT PAUSE has timed out, end it before any write runs. Until the pause ends, expired
-    // keys are only hidden, not deleted. A write to such a key would reach replicas without the DEL
-    // that must precede it.
+    // If CLIENT PAUSE has timed out, end it now, before a write can run. During a pause, expired
+    // keys are hidden but not deleted, so no DEL is propagated. If a write then used such a key,
+    // replicas would apply the write to the old value.
     expire(nowMillis);
     boolean mayWait = migratingKeys.any() || isSet() || forDisk != Held.NOTHING || handoffs.any();
     return mayWait && command != null ? examine(client, request, command, nowMillis) : Reason.NONE;

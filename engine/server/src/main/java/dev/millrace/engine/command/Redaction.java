@@ -37,8 +37,8 @@ public final class Redaction {
   }
 
   /**
-   * Whether one of the {@code reach} arguments just before the given argument equals {@code word}.
-   * This detects, for example, the password after AUTH.
+   * Whether an argument comes at most {@code reach} positions after the given keyword. For example,
+   * the password in {@code AUTH username password} comes two positions after AUTH.
    */
   private static boolean follows(Request request, int argument, int from, int reach, byte[] word) {
     for (int before = 1; before <= reach; before++) {

@@ -4,13 +4,14 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.SkippedData;
 
 /**
- * Protects a server that has skipped keys of unsupported types ({@link SkippedData}). A command
- * from the master may use both a skipped key and a stored key. Applying it would make the stored
- * key differ from the master's, so this class rejects it.
+ * Keeps the dataset from silently diverging after the server has skipped keys of unsupported types
+ * ({@link SkippedData}). For example, the master may RENAME a skipped key onto a key that this
+ * server does store. The stored key would then differ from the master's, so this class rejects the
+ * command.
  *
- * <p>No list of skipped keys is needed. A master propagates only successful commands, so if such a
- * command needs a key that this server lacks, the key must have been skipped. The check therefore
- * also works after a restart.
+ * <p>The server needs no list of the skipped keys. A master propagates only commands that
+ * succeeded. If such a command needs a key that this server lacks, the key must have been skipped.
+ * The check therefore also works after a restart.
  */
 public final class SkippedKeys {
   private static final CommandError MIXED =
@@ -20,8 +21,8 @@ public final class SkippedKeys {
   private SkippedKeys() {}
 
   /**
-   * Whether the command may refer to keys that were skipped as unsupported. Only commands from a
-   * master or an AOF can.
+   * Whether the command may name a key that this server skipped because of its unsupported type.
+   * True if skipping is enabled and the command comes from a master or the AOF.
    */
   public static boolean mayBeNamedBy(Call call) {
     return call.keyspace().skipped().isAllowed() && call.client().isMasterOrInternal();

@@ -3,17 +3,18 @@ package dev.millrace.engine.command;
 /** Internal command properties, in addition to the flags that Redis exposes. */
 public enum Trait {
   /**
-   * The command changes the server's role, as REPLICAOF does. It may run during a full sync and
-   * abort that sync, as long as the old dataset is still intact. Without this exception, a replica
-   * could not be promoted while its master hangs in the middle of a sync.
+   * The command changes the server's role, as REPLICAOF does. Such a command is allowed even while
+   * a full sync is loading, as long as the old dataset is still intact, and it may abort the sync.
+   * This lets a replica be promoted if its master hangs in the middle of a sync.
    */
   CHANGES_ROLE,
   /** Runs the commands queued by MULTI. */
   RUNS_QUEUE,
 
   /**
-   * Ends an open transaction, as EXEC and DISCARD do. Checks that stop a client from queuing more
-   * commands, such as the memory limit, do not treat this command as queued.
+   * The command ends an open transaction, as EXEC and DISCARD do. Inside MULTI, the server may
+   * refuse to queue more commands, for example at the memory limit. This command runs instead of
+   * being queued, so that refusal does not apply to it.
    */
   ENDS_TRANSACTION,
 
@@ -39,14 +40,14 @@ public enum Trait {
   HEARD_ONCE,
 
   /**
-   * Clients use the command (PING) as a health check. It therefore fails when a disk error makes
-   * the server refuse writes.
+   * The command serves as a health check, as PING does. It returns an error while the server
+   * refuses writes because of a disk error.
    */
   TELLS_HEALTH,
   /**
-   * An ordinary argument, such as BITOP's operation or RESTORE's payload, may require a feature
-   * that Millrace lacks. {@code CommandTrial} therefore always dry-runs the command to check that
-   * it is supported.
+   * A required argument, such as BITOP's operation or RESTORE's payload, may need a feature that
+   * Millrace lacks. {@code CommandTrial} detects unsupported features by running a command on an
+   * empty dataset. With this trait, it does so even if the request has no optional arguments.
    */
   OPTION_IN_ARGUMENT,
   /**

@@ -72,9 +72,10 @@ public final class Transaction {
   }
 
   /**
-   * Returns the queued commands that EXEC must check again, because the server state may have
-   * changed since they were queued. If several commands are rejected in the same server states
-   * ({@link Command#isRefusedLike}), only the first is listed.
+   * Returns one queued command of each kind. Two commands are of the same kind if the server
+   * refuses them in the same states, such as when out of memory ({@link Command#isRefusedLike}).
+   * EXEC checks these commands again, because the server's state may have changed since they were
+   * queued.
    */
   public List<Command> kinds() {
     return kinds;

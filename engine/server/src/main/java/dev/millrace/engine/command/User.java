@@ -33,11 +33,11 @@ public interface User {
   }
 
   /**
-   * Whether the user may run this call on a view: a virtual key, such as the change stream, that
-   * exposes data of all keys. The user needs read permission on all keys, or on the view's exact
-   * name.
+   * Whether the user may run this command on a view. A view is a virtual key that exposes data from
+   * all keys, as the change stream does. The user needs read permission either on all keys or on
+   * the view's exact name.
    *
-   * @param view the argument that names the view
+   * @param view the index of the argument that names the view
    */
   default boolean mayReadView(Command command, Request request, int view) {
     return mayDoAll();

@@ -86,7 +86,10 @@ final class FieldExpiry {
     restart(entry);
   }
 
-  /** Restarts the active expiry scan after the table has been replaced. */
+  /**
+   * Makes active expiry scan this hash's fields from the beginning. Call when the hash gets a new
+   * hash table.
+   */
   static void restart(long entry) {
     put(entry, PASSED, Long.MAX_VALUE);
     put(entry, CURSOR, 0);

@@ -160,7 +160,10 @@ final class FieldTable {
     return current;
   }
 
-  /** Deletes some expired fields, and the key if the hash becomes empty. */
+  /**
+   * Deletes some expired fields, and returns their number. Also deletes the key if no field
+   * remains.
+   */
   int expireSome(Database database, long entry, int effort) {
     int expired = expiry.expireSome(database, entry, effort);
     if (expired > 0) {

@@ -37,7 +37,10 @@ public final class ListType implements StoredType, ValueLoader {
   /** Encoding: a quicklist, whose state is stored in the entry. */
   public static final int QUICKLIST = 1;
 
-  /** The maximum size of an inline listpack. A quicklist converts back at half this size. */
+  /**
+   * The maximum size of a listpack that is stored inside the key's entry. A larger list becomes a
+   * quicklist, and is converted back when it shrinks to half this size.
+   */
   static final int INLINE_BYTES_MAX = 1024;
 
   /** Removing more nodes than this uses lazy freeing. */
@@ -50,8 +53,8 @@ public final class ListType implements StoredType, ValueLoader {
   private final QuicklistWalks walks = new QuicklistWalks();
   private final Quicklist list;
 
-  // A second quicklist view, for callbacks from the keyspace. These can run while a command is
-  // using the first view.
+  // A second Quicklist accessor, for the methods that the keyspace calls. The keyspace may call
+  // them in the middle of a command that is using the first accessor.
   private final Quicklist background;
 
   private final ListBuilder builder;
@@ -216,8 +219,9 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * Loads the quicklist for modification. {@link Database#aboutToChange} must be called before
-   * loading, because that call may make a running snapshot start saving this list.
+   * Points {@link #list} at the entry's quicklist, in order to modify it. {@link
+   * Database#aboutToChange} must come first, because it may make a running snapshot start saving
+   * this list. {@link Quicklist#load} notices only a save that has already started.
    */
   private long use(Database database, long entry, long hash) {
     database.aboutToChange(hash);

@@ -153,8 +153,8 @@ final class SetRdb {
 
     void add(long address, int length, long promised) throws ValueFormatException {
       if (entry == 0) {
-        // Do not start with an intset if the RDB declares more members than an intset may hold,
-        // even if they are all integers.
+        // Start with an intset only if the first member is an integer, and the member count in the
+        // RDB is within the intset limit.
         boolean numbers = promised <= type.numbersMax() && Decimal.isLong(address, length);
         entry = type.create(database, keyAddress, keyLength, hash, numbers, expireAt);
       }

@@ -111,8 +111,8 @@ final class ScoredPack {
   }
 
   /**
-   * Like {@link #pairBytes}; {@code asNumber} encodes the score as an integer (losing -0) instead
-   * of text.
+   * Returns the encoded size in bytes of a member/score pair. If {@code asNumber} is true, the
+   * score is encoded as an integer instead of text, which turns -0 into 0.
    */
   int pairBytes(double score, boolean asNumber, long address, int length) {
     int memberBytes = Listpack.encodedBytes(address, length);

@@ -196,7 +196,8 @@ final class ScoredTable {
   /**
    * Runs one defragmentation step, and returns whether more steps are needed. Both the tree and the
    * dict point to each item, so moving an item must update both. This method traverses the tree and
-   * looks up each moved item in the dict, which is faster than the other way around.
+   * looks up each moved item in the dict. Traversing the dict and searching the tree would be
+   * slower.
    */
   boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
     open(entry);

@@ -98,8 +98,8 @@ public final class SortedSetBuilder {
   }
 
   /**
-   * Adds a new member, treating a score of -0 as an insert into a stored sorted set would. Such an
-   * insert turns -0 into 0 while the set is small enough for a listpack.
+   * Adds a new member. A score of -0 becomes 0 if the set is still small enough for a listpack. The
+   * same happens when a member is added to a sorted set in the keyspace.
    *
    * @param expected the final number of members, or 0 if unknown
    */
@@ -137,9 +137,10 @@ public final class SortedSetBuilder {
   }
 
   /**
-   * Like {@link #store}, with an option for members that were read from a compact encoding. If
-   * {@code wereSmall} is true, long members do not prevent the listpack encoding, and a score of -0
-   * keeps its sign.
+   * Stores the members under a key, like the public {@link #store} method.
+   *
+   * @param wereSmall whether the members were loaded from a compact encoding (a ziplist). If so,
+   *     the listpack limit on member length is ignored, and a score of -0 keeps its sign
    */
   long store(
       Database database,

@@ -37,7 +37,7 @@ final class SortedSetRdb {
   private static final int INFINITE = 254;
   private static final int MINUS_INFINITE = 255;
 
-  /** The largest member count for which duplicates are detected by comparing all pairs. */
+  /** Up to this many members, the check for duplicates compares every member with every other. */
   private static final int COMPARED_MAX = 128;
 
   private final SortedSetType type;
@@ -141,7 +141,8 @@ final class SortedSetRdb {
       if (builder.find(address, length) != 0) {
         throw repeated();
       }
-      // Add the member first: reading the score invalidates the member's bytes.
+      // Add the member now, with a temporary score of 0. Reading the real score may overwrite the
+      // buffer that holds the member's bytes.
       builder.add(0, address, length);
       long member = builder.last();
       double score = binary ? Double.longBitsToDouble(from.eightBytes()) : textScore(from);

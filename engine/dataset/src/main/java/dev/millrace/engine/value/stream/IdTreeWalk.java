@@ -40,8 +40,8 @@ final class IdTreeWalk implements Walk {
   private boolean begun;
 
   /**
-   * The address of the tree that is being saved. It is no longer accessed once {@link #unchanged}
-   * is 0.
+   * The address of the tree that is being saved. This class stops reading the tree once {@link
+   * #unchanged} is 0.
    */
   private long state;
 
@@ -52,8 +52,8 @@ final class IdTreeWalk implements Walk {
   private long unchanged;
 
   /**
-   * The address of a second tree, which holds a note for each block that changed before the
-   * iteration reached it. It is 0 until the first such change.
+   * The address of a second tree, which holds the notes described in the class comment. The address
+   * is 0 until the first note is recorded.
    */
   private long notes;
 
@@ -84,7 +84,10 @@ final class IdTreeWalk implements Walk {
     }
   }
 
-  /** Keeps a copy of a small block that is about to be changed or removed. */
+  /**
+   * Call before a small block is changed or removed. Keeps a copy if the snapshot still needs the
+   * block.
+   */
   void copy(long block, int bytes) {
     if (isOwed(block)) {
       long image = memory.allocate(bytes);
@@ -95,8 +98,8 @@ final class IdTreeWalk implements Walk {
   }
 
   /**
-   * Saves a large block immediately, before it is modified. Keeping a copy instead would use too
-   * much memory.
+   * Call before a large block is modified. If the snapshot still needs the block, this method saves
+   * it immediately, because keeping a copy would use too much memory.
    */
   void saveNow(long block) {
     if (isOwed(block)) {
@@ -173,8 +176,9 @@ final class IdTreeWalk implements Walk {
         }
         form.save(owed, sink);
       }
-      // If nothing was written for this ID, saveNow() may have written its block earlier. The next
-      // block must sort after that one, so it needs an explicit output position.
+      // Normally, each block is appended directly after the previous one. But if this ID was
+      // skipped, saveNow() may already have written a block that belongs in between. The next block
+      // then needs its own sort key, which place() sets.
       placed = owed != 0;
       left -= owed == 0 ? NOTE_BYTES : memory.accountedBytesOf(owed);
       pass(noted ? note : block);

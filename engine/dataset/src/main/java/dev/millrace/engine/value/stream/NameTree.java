@@ -103,8 +103,9 @@ final class NameTree {
   }
 
   /**
-   * Returns the block after the given one, or 0. This searches by name, so it works even if the
-   * view was used for another tree in the meantime.
+   * Returns the next block in name order, or 0 if there is none. This method searches by name
+   * instead of advancing the cursor. The caller may therefore open other trees between the steps of
+   * an iteration.
    */
   long after(long block) {
     sought.address = nameOf(block);

@@ -23,7 +23,8 @@ final class RadixShape {
     if (before == 0 && behind == 0) {
       return 1; // the first ID turns one node (the empty root) into two
     }
-    // Depth at which the ID branches off from its nearest neighbour.
+    // The longest prefix, in bytes, that the new ID shares with an existing ID. The radix tree
+    // branches at this depth.
     int depth = Math.max(shared(before, millis, sequence), shared(behind, millis, sequence));
     range(depth, millis, sequence);
     long first = others.ceiling(low.millis, low.sequence);

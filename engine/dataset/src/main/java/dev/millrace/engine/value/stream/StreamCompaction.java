@@ -7,9 +7,10 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Relocation;
 
 /**
- * Defragments a stream in steps. First come the header, the nodes and the groups. Then, for each
- * group, come the pending entries, the {@link StreamIdleIndex}, the consumers, and each consumer's
- * pending tree. Each step looks up the current group and consumer again by position.
+ * Defragments a stream in steps. It starts with the header, the nodes and the consumer groups. For
+ * each group, it then processes the pending entries, the {@link StreamIdleIndex}, the consumers,
+ * and each consumer's tree of pending entries. Between steps, the current group and consumer are
+ * remembered by position, not by address.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,9 +25,10 @@ final class StreamCompaction {
   private static final int TREES_OF_CONSUMERS = 6;
 
   /**
-   * Defragmentation skips a consumer that has more pending entries than this. Every pending entry
-   * points to its consumer, and a move would have to update all those pointers in one step.
-   * Skipping costs little, because the unmoved block is under 2 % of such a consumer's memory.
+   * Defragmentation does not move a consumer that has more pending entries than this. Every pending
+   * entry points to its consumer, so a move must update all of them in one step. Leaving the
+   * consumer's block in place costs little: it is under 2 % of the memory that the consumer and its
+   * pending entries use.
    */
   private static final int FOLLOWING_MAX = 128;
 
@@ -115,8 +117,8 @@ final class StreamCompaction {
     if (!mover.shouldMove(pending)) {
       return pending;
     }
-    // Look up the pending entry in the consumer's tree before the entry is moved. The lookup reads
-    // the entry at its old address.
+    // The consumer's tree also points to this pending entry, and must be updated. Search that tree
+    // before moving the entry, because the search reads the entry at its old address.
     IdTree tree = pendingOf(consumer);
     long found = tree.ceiling(StreamPending.millis(pending), StreamPending.sequence(pending));
     assert found == pending : "a pending entry that its consumer does not have";

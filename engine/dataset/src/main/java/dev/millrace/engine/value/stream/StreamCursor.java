@@ -136,8 +136,9 @@ public final class StreamCursor {
         continue;
       }
       boolean deleted = backward ? stepBackward() : readHead(at);
-      // A deleted entry may have a higher ID than later entries, because XSETID can lower the last
-      // ID.
+      // Stop at the first live entry beyond the range. A deleted entry must not end the iteration,
+      // because its ID may be out of order: XSETID can lower the stream's last ID, so that later
+      // entries get lower IDs.
       if (!deleted && (backward ? isBefore() : isAfter())) {
         node = 0;
         return false;
@@ -161,7 +162,10 @@ public final class StreamCursor {
     return StreamId.compare(millis, sequence, toMillis, toSequence) > 0;
   }
 
-  /** Reads the entry whose last element is {@link #at}; returns whether it is deleted. */
+  /**
+   * Reads the header of the entry that ends at position {@link #at}, and moves that position to the
+   * previous entry. Returns whether the entry that was read is marked as deleted.
+   */
   private boolean stepBackward() {
     int pos = at;
     for (long parts = integer(at); parts > 0; parts--) {

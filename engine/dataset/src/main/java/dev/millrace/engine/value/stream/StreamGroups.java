@@ -296,7 +296,8 @@ public final class StreamGroups {
     if (consumer == 0) {
       return false;
     }
-    // The consumer's pending entries are already freed; only its tree remains.
+    // The pending entries were freed above, with the consumer group's tree. Free only the nodes of
+    // the consumer's tree.
     if (!ids.open(stream, consumer + StreamConsumer.PENDING).freeSome(effort, item -> {})) {
       consumersOf(stream, group).remove(consumer);
       memory.free(consumer);

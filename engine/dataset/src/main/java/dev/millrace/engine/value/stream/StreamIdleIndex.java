@@ -48,8 +48,9 @@ public final class StreamIdleIndex {
   }
 
   /**
-   * Returns the rank for the next pending entry that XNACK releases. Ranks record the order in
-   * which a consumer group's entries were released, so the result follows the highest rank in use.
+   * Returns the sequence number (rank) for the next pending entry that XNACK releases. The result
+   * is one more than the highest rank in the consumer group, so that released entries stay in the
+   * order of their release.
    */
   public long nextReleaseRank(long group) {
     open(group).seek(0, Tree.BEFORE_ALL, cursor);
@@ -57,7 +58,10 @@ public final class StreamIdleIndex {
     return Math.min(last + 1, StreamPending.RELEASE_RANKS - 1);
   }
 
-  /** Adds an entry unless it is already indexed. Its consumer and delivery time must be set. */
+  /**
+   * Adds a pending entry to the index, unless it is already there. Set the entry's consumer and
+   * delivery time before calling this method.
+   */
   public void add(long stream, long group, long pending) {
     if (StreamGroup.isIndexed(group)) {
       open(group).insert(order(pending), pending);
@@ -100,7 +104,7 @@ public final class StreamIdleIndex {
     return next;
   }
 
-  /** Frees a part of the index of an unreachable group; returns whether more remains. */
+  /** Frees part of a deleted consumer group's index, and returns whether more remains. */
   boolean freeSome(long group, int effort) {
     if (!StreamGroup.isIndexed(group)) {
       return false;

@@ -38,8 +38,8 @@ final class StreamNodeCheck {
   }
 
   /**
-   * Whether the listpack is a valid stream node. Its ID, given here, must sort after all previous
-   * nodes.
+   * Whether the listpack is a valid stream node. {@code millis} and {@code sequence} form the
+   * node's ID, which is valid only if it is higher than the IDs of all live entries checked so far.
    */
   boolean isNode(long listpack, long millis, long sequence) {
     if (anyNode && previous.compareTo(millis, sequence) >= 0) {
@@ -73,7 +73,7 @@ final class StreamNodeCheck {
       }
       live--;
       if (id.compareTo(previous) <= 0) {
-        return false; // previous starts at 0-0, so this also rejects the invalid ID 0-0
+        return false; // also rejects the invalid ID 0-0, the initial value of "previous"
       }
       previous.set(id);
     }

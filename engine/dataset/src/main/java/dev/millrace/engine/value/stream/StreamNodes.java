@@ -42,8 +42,9 @@ final class StreamNodes {
   private static final int ENTRY_HEAD = 3;
 
   /**
-   * Deleted entries are purged only in streams with at least this many nodes. Smaller streams stay
-   * byte-identical to those of Redis.
+   * Deleted entries are removed from their listpacks ({@link #purge}) only if the stream has at
+   * least this many nodes. In a smaller stream, the listpacks stay byte-identical to those of
+   * Redis.
    */
   private static final int PURGED_NODES_MIN = 64;
 
@@ -93,8 +94,9 @@ final class StreamNodes {
     of(stream);
     long node = nodes.last();
     boolean sameFields = true;
-    // Start a new node when the last one is full, unless a node with this ID already exists. That
-    // can happen after XSETID has lowered the last ID, so that a deleted entry's ID is used again.
+    // Start a new node if the last one is full. A node takes the ID of its first entry, so keep
+    // using the full node if some node already has this ID. An ID can repeat if its entry was
+    // deleted and XSETID then lowered the stream's last ID.
     if (node == 0 || (isFull(node, textBytes(fields)) && nodes.find(millis, sequence) == 0)) {
       node = create(stream, millis, sequence, fields);
     } else {
@@ -166,7 +168,8 @@ final class StreamNodes {
   }
 
   /**
-   * Creates a node with its master entry and space for the first entry, which the caller writes.
+   * Creates a node and writes its header, which Redis calls the master entry. Also reserves space
+   * for the first stream entry, which the caller must write.
    */
   private long create(long stream, long millis, long sequence, StreamFields fields) {
     int bytes =
@@ -239,7 +242,8 @@ final class StreamNodes {
   }
 
   /**
-   * Resizes the node last returned by {@link #nodes} to hold a listpack of the given size.
+   * Resizes a node to hold a listpack of the given size. The caller must have positioned the cursor
+   * of {@link #nodes} on this node.
    *
    * @return the node, which may have moved
    */
@@ -274,11 +278,12 @@ final class StreamNodes {
   }
 
   /**
-   * Removes a node's deleted entries if they make up at least a third of its entries. The cursor of
-   * {@link #nodes} must be on that node.
+   * Calls {@link #purge} on a node if at least a third of its entries are marked as deleted. The
+   * caller must have positioned the cursor of {@link #nodes} on this node.
    *
    * <p>The stream's last node is never purged. Deleted entries count toward a node's size limits,
-   * so purging that node would change where the next node begins.
+   * so a purged last node would accept more new entries, and the next node would begin at a
+   * different ID.
    */
   private void purgeIfSparse(long stream, long node) {
     long lp = listpack(node);
@@ -291,9 +296,9 @@ final class StreamNodes {
   }
 
   /**
-   * Removes the deleted entries from a listpack. If the last entry is deleted, its ID is kept. A
-   * MINID trim looks at the last ID of each node, and without that ID it could stop at a different
-   * node than Redis does.
+   * Removes the entries that are marked as deleted from a node's listpack. The node's last entry is
+   * an exception: if deleted, it loses its content but keeps its ID. XTRIM MINID checks the last ID
+   * of each node, so changing that ID could make the trim stop at a different node than in Redis.
    */
   private void purge(long lp) {
     int deletedPosition = Listpack.next(lp, Listpack.first(lp));
@@ -332,7 +337,10 @@ final class StreamNodes {
     }
   }
 
-  /** Returns the position of an entry's flags, given the position of its last element. */
+  /**
+   * Returns the listpack position at which a stream entry starts, given the position of its last
+   * element.
+   */
   private int entryEndingAt(long lp, int partsPosition) {
     int position = partsPosition;
     for (long parts = integer(lp, partsPosition); parts > 0; parts--) {

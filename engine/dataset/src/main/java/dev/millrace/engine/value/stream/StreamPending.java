@@ -3,8 +3,9 @@ package dev.millrace.engine.value.stream;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Layout of a pending entry: one that was delivered to a consumer but not acknowledged. The group's
- * tree and the consumer's tree share the same block.
+ * Layout of a pending entry: one that was delivered to a consumer but not acknowledged. The
+ * consumer group and the consumer each have a tree of pending entries. Both trees point to the same
+ * memory block.
  *
  * <pre>
  *   0 ID   16 long delivered, Unix milliseconds   24 long deliveries   32 long consumer, or 0
@@ -16,9 +17,9 @@ public final class StreamPending {
   static final int BYTES = 40;
 
   /**
-   * The boundary between the two uses of the delivery time field. Real times are at least this high
-   * (it is a date in 1987). An entry that XNACK has released stores a lower number, its rank; see
-   * {@link #isReleased}.
+   * The exclusive upper limit for release ranks. When XNACK releases a pending entry, a sequence
+   * number (the rank) replaces the entry's delivery time; see {@link #isReleased}. As a Unix time,
+   * this limit is in 1987, so real delivery times are above it.
    */
   static final long RELEASE_RANKS = 1L << 39;
 
@@ -90,9 +91,9 @@ public final class StreamPending {
   }
 
   /**
-   * Whether a value of the delivery time field is low enough to be a rank rather than a time; see
-   * {@link #isReleased}. The value is a rank only if the entry also belongs to the consumer with
-   * the empty name.
+   * Whether a stored delivery time is low enough to be the sequence number (rank) that XNACK stores
+   * in the same field. A low value alone does not prove that the entry was released, so {@link
+   * #isReleased} also checks the entry's consumer.
    */
   public static boolean isReleaseRank(long millis) {
     return millis >= 0 && millis < RELEASE_RANKS;

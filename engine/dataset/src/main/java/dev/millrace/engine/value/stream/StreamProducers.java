@@ -161,7 +161,10 @@ public final class StreamProducers {
     return Memory.getLong(producer + OLDEST);
   }
 
-  /** The name of a producer, or the idempotent ID of a record. */
+  /**
+   * Returns the address of the name in a producer or a deduplication record. A record's name is its
+   * idempotent ID.
+   */
   public static long nameAddress(long block) {
     return NameTree.nameOf(block);
   }
@@ -196,8 +199,9 @@ public final class StreamProducers {
    * id}.
    */
   public void add(long stream, long name, int nameLength, long key, int keyLength, StreamId id) {
-    // A replica may still have a record for this idempotent ID. The master accepted the ID again,
-    // so it must have expired that record and all older ones. Drop them here too.
+    // A replica may still have an old record for this idempotent ID. The master did not treat the
+    // ID as a duplicate, so that record and all older ones have already expired on the master. Drop
+    // them on the replica too.
     while (find(stream, name, nameLength, key, keyLength) != 0) {
       dropOldest(stream, producers(stream).find(name, nameLength));
     }

@@ -17,8 +17,8 @@ import dev.millrace.engine.value.WalkSequence;
  */
 final class StreamSaving {
   /**
-   * A list with at most this many pending entries is saved in one step, which is cheaper than
-   * saving it incrementally.
+   * If a consumer group or consumer has at most this many pending entries, they are saved in one
+   * step. Saving so few entries incrementally would cost more.
    */
   private static final int PENDING_AT_ONCE = 8;
 

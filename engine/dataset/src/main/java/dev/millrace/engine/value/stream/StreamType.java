@@ -122,10 +122,10 @@ public final class StreamType implements StoredType, ValueLoader {
   }
 
   /**
-   * Describes the node that holds the first entry at or after {@code from}.
+   * Finds the first entry whose ID is at least {@code from}, and reports on the node that holds it.
    *
-   * @param last receives the last ID in the node, whose entry may be deleted
-   * @return the number of entries in the node; 0 if there is no such node
+   * @param last receives the ID of the node's last entry, even if that entry is marked as deleted
+   * @return the number of live entries in the node; 0 if no entry was found
    */
   public long nodeFrom(long stream, StreamId from, StreamId last) {
     cursor.forward(stream, from.millis, from.sequence, StreamId.MAX, StreamId.MAX);
@@ -171,7 +171,10 @@ public final class StreamType implements StoredType, ValueLoader {
     }
   }
 
-  /** Reads the ID of the oldest entry, deleted or not, or the maximum ID if there is none. */
+  /**
+   * Reads the ID of the first entry in the stream's first node, even if that entry has been
+   * deleted. If the stream has no nodes, the result is the highest possible ID.
+   */
   public void oldestEntry(long stream, StreamId into) {
     long node = nodes.of(stream).first();
     if (node == 0) {

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the streams that a snapshot is saving incrementally. Each large {@link IdTree} of such a
- * stream has an {@link IdTreeWalk}, which is notified of every change to the tree. Trees are
- * identified by the address of their state. These addresses stay valid, because the stream is
- * neither defragmented nor freed during the save.
+ * stream is saved by an {@link IdTreeWalk}, which this class notifies of every change to the tree.
+ *
+ * <p>Trees are identified by their address. The stream is neither defragmented nor freed during the
+ * save, and any other move of a tree must be reported with {@link #moved}.
  *
  * <p>Owned by: executor thread.
  */

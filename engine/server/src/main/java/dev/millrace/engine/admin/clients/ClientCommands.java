@@ -372,8 +372,9 @@ public final class ClientCommands implements CommandGroup {
   }
 
   /**
-   * Implements CLIENT CAPA. The redirect capability is recorded only for CLIENT LIST filters,
-   * because a Millrace replica never redirects its clients.
+   * Implements CLIENT CAPA. The {@code redirect} capability is recorded so that CLIENT LIST can
+   * filter by it. The capability has no other effect, because a Millrace replica never redirects
+   * its clients.
    */
   private static void capabilities(Call call) {
     for (int i = 2; i < call.argc(); i++) {

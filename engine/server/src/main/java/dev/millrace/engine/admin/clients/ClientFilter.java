@@ -76,9 +76,9 @@ final class ClientFilter {
   }
 
   /**
-   * Reads the filters from the third argument on.
+   * Parses the filters, which start at argument index 2.
    *
-   * @param skipsCaller the default of SKIPME
+   * @param skipsCaller whether to exclude the calling client if the command has no SKIPME option
    */
   static ClientFilter parse(Call call, Predicate<String> isUser, boolean skipsCaller) {
     ClientFilter filter = new ClientFilter(call, skipsCaller);

@@ -38,8 +38,9 @@ final class HeldTransaction implements Client.Blocker {
   private boolean executed;
   private int unanswered;
 
-  // The chain of reply buffers that is being withheld from the client. "copied" counts all bytes
-  // copied back to the client so far, and "copiedOfFirst" counts those from the first buffer.
+  // The reply buffers that were taken out of the client's output to delay the EXEC reply.
+  // copyUpTo() copies them back. The two counters hold the bytes copied so far: in total, and from
+  // the first remaining buffer.
   private @Nullable ReplyBuffer held;
   private long copied;
   private int copiedOfFirst;
@@ -89,8 +90,9 @@ final class HeldTransaction implements Client.Blocker {
 
   @Override
   public void executed(long replyStart) {
-    // Withhold the client's pending output, but give back everything before the EXEC reply. Those
-    // earlier replies are sent as usual, at the end of this executor loop iteration.
+    // Only the EXEC reply has to wait. Take all pending output from the client, and then copy back
+    // the replies that precede the EXEC reply. Those replies are sent as usual, at the end of this
+    // executor loop iteration.
     held = client.reply().take();
     outstanding(held == null ? 0 : held.chainMemoryBytes());
     copyUpTo(replyStart);

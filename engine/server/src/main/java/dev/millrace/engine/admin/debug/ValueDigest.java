@@ -54,9 +54,9 @@ final class ValueDigest {
   }
 
   /**
-   * Returns a second digest for the last {@link #value} call. It covers what Redis's digest omits:
-   * field expiry times, consumer groups, consumers and pending entries. Consumer seen times are
-   * excluded, because they differ between servers.
+   * Returns an extra digest of the value that {@link #value} processed last. This digest covers
+   * what Redis's digest omits: field expiry times, consumer groups, consumers and pending entries.
+   * The time at which each consumer was last seen is excluded, because it differs between servers.
    */
   byte[] beside() {
     return beside.clone();
@@ -217,10 +217,11 @@ final class ValueDigest {
   }
 
   /**
-   * Adds a pair, such as a hash field and its value, to the digest.
+   * Adds a pair, such as a hash field and its value, to the digest. If the field expires, also adds
+   * the field and its expiry time to the second digest ({@link #beside}).
    *
-   * @param one digest of both elements; modified in place
-   * @param firstAlone digest of the first element only; modified in place
+   * @param one the digest of the whole pair; may be overwritten
+   * @param firstAlone the digest of the field without its value; may be overwritten
    */
   private void endPair(byte[] digest, byte[] one, byte[] firstAlone, long expiry) {
     if (expiry != NO_EXPIRY) {
@@ -248,8 +249,9 @@ final class ValueDigest {
    * order does not affect the result.
    */
   private void groups(int rdbType, ValueSource from) throws IOException {
-    // Hash the stream's length and last ID. Newer formats add the first ID, the max deleted ID and
-    // the entries-added count.
+    // RDB type 15 has three numbers here: the stream's length and the two halves of its last ID.
+    // Newer types have five more, for the first ID, the highest deleted ID and the count of entries
+    // ever added.
     mixNumbers(beside, from, rdbType == 15 ? 3 : 8);
     byte[] all = new byte[Sha1Mix.BYTES];
     for (long groups = from.length(); groups > 0; groups--) {

@@ -52,9 +52,9 @@ final class HeavyKeys {
       }
       lightest = Math.min(lightest, weights[first + way] * WAYS + way);
     }
-    // Replacing a tracked key is expensive. If this command weighs far less than the bucket's
-    // lightest key, replace that key only occasionally, at random. A hot key gets many tries, so it
-    // is still tracked soon.
+    // The key is not tracked yet, so it would replace the key with the lowest weight in the bucket.
+    // Replacing is expensive. If the new weight is far below that lowest weight, replace only with
+    // a small probability. A hot key is accessed often, so it is still tracked soon.
     if (weight * ADMISSION_ODDS < lightest / WAYS && random.nextInt(ADMISSION_ODDS) != 0) {
       return;
     }

@@ -37,7 +37,8 @@ public final class HotKeys implements CommandGroup, Periodic {
    * Creates the command.
    *
    * @param running the shared call context, which supplies each command's reply size
-   * @param cluster supplies null if this server is not a cluster node
+   * @param cluster supplies the cluster's {@link SlotCheck}, or null if this server is not a
+   *     cluster node
    */
   public HotKeys(Environment environment, Call running, Supplier<@Nullable SlotCheck> cluster) {
     this.environment = environment;

@@ -104,8 +104,8 @@ final class Measurement {
   }
 
   /**
-   * Adds a command's cost to the totals. Returns whether the command passes the SLOTS and SAMPLE
-   * filters, and so counts toward its keys.
+   * Adds a command's cost to the totals. Returns true if the command passes the SLOTS and SAMPLE
+   * filters of HOTKEYS START. The caller then also charges the cost to the command's keys.
    */
   private boolean tally(long keyHash, long nanos, long bytes) {
     all.add(nanos, bytes);

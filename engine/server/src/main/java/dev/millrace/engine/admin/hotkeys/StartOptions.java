@@ -26,7 +26,11 @@ record StartOptions(
     @Nullable BitSet slots) {
   private static final int FIRST_METRIC = 4;
 
-  /** Parses the call; {@code cluster} is null outside a cluster. */
+  /**
+   * Parses the arguments of HOTKEYS START.
+   *
+   * @param cluster null if this server is not a cluster node
+   */
   static StartOptions of(Call call, @Nullable SlotCheck cluster) {
     List<String> metrics = metrics(call);
     int count = 10;

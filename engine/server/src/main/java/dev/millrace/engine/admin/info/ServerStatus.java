@@ -31,7 +31,10 @@ public interface ServerStatus {
   /** Why the TLS engine was chosen. */
   String tlsEngineReason();
 
-  /** The seconds until certificates expire, by INFO field; empty without TLS. */
+  /**
+   * Returns the number of seconds until each TLS certificate expires, keyed by INFO field name. The
+   * map is empty if TLS is not used.
+   */
   Map<String, Long> tlsExpiries();
 
   /**

@@ -140,7 +140,8 @@ public final class Slowlog implements CallObserver {
   }
 
   /**
-   * Writes the INFO fields for slow commands, which also count entries no longer in the slow log.
+   * Writes the count and the durations of slow commands to INFO. These statistics include commands
+   * that have since been removed from the slow log.
    */
   public void writeStatistics(InfoWriter out) {
     out.field("slowlog_commands_count", allSlowCalls.count());

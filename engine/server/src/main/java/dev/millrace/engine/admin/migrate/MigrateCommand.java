@@ -46,7 +46,8 @@ public final class MigrateCommand implements CommandGroup {
   /**
    * A MIGRATE whose keys are being sent.
    *
-   * @param toDelete the keys in the order in which they are sent; none with COPY
+   * @param toDelete the keys to delete once the target has acknowledged them, in the order in which
+   *     they are sent; empty if the COPY option was given
    */
   private record Running(
       Waiting caller, KeyWaiters waiters, int database, List<byte[]> toDelete, long demotions) {}
@@ -88,7 +89,8 @@ public final class MigrateCommand implements CommandGroup {
    * Creates the command.
    *
    * @param network runs the blocking network I/O
-   * @param toNode whether the target is a cluster node, which may be importing the slot
+   * @param toNode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the target
+   *     accepts them while it is still importing their hash slot
    */
   public MigrateCommand(
       Clients clients,

@@ -34,10 +34,10 @@ public final class MigrateConnections {
   private final SequencedMap<Target, MigrateConnection> kept = new LinkedHashMap<>();
 
   /**
-   * Starts without connections.
+   * Creates an empty connection cache.
    *
    * @param layer TLS or plain TCP
-   * @param open counts the open connections
+   * @param open a counter that this class keeps equal to the number of open connections
    */
   public MigrateConnections(SocketLayer layer, AtomicInteger open) {
     this.layer = layer;

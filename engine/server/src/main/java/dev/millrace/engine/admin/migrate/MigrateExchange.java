@@ -56,9 +56,10 @@ final class MigrateExchange implements AutoCloseable {
   private int replies;
 
   /**
-   * Starts without keys.
+   * Creates an exchange that has no keys yet.
    *
-   * @param toNode whether the target is a cluster node, which may be importing the slot
+   * @param toNode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the target
+   *     accepts them while it is still importing their hash slot
    */
   MigrateExchange(MigrateConnections connections, Target target, boolean toNode) {
     this.connections = connections;

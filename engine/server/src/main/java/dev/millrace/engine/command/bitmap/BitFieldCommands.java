@@ -210,8 +210,8 @@ final class BitFieldCommands implements CommandGroup {
     long entry = BitString.findForWrite(call);
     long bytes = (highestBitWritten >>> 3) + 1;
     boolean grows = BitString.length(entry) < bytes;
-    // Grow the string to its final length, without announcing a write to any bytes. Each SET or
-    // INCRBY calls prepare() again for the bytes that it changes.
+    // Grow the string to its final length. Pass an empty byte range, because no existing byte
+    // changes yet. Each SET or INCRBY calls prepare() again for the bytes that it changes.
     entry = BitString.prepare(call, entry, bytes, bytes);
     long address = Entry.valueAddress(entry);
     long length = Entry.valueLength(entry);
@@ -234,8 +234,8 @@ final class BitFieldCommands implements CommandGroup {
       call.keyChanged(1);
       call.notify(KeyspaceEvents.STRING, "setbit", 1);
     }
-    // If the string grew, propagate the command even if every write overflowed, so that it grows on
-    // replicas too.
+    // With OVERFLOW FAIL, the string can grow even though every write fails. Count that as a
+    // change, so that the command is propagated and the string grows on replicas too.
     call.changed(grows ? Math.max(1, changes) : changes);
   }
 

@@ -203,8 +203,9 @@ final class BitOperationCommand implements CommandGroup {
     long n = BitString.length(sources[first]);
     long source = BitString.address(sources[first], result + length);
     int next = first + 1;
-    // Combine the first two sources directly if they have the same length. Short sources are
-    // excluded: both might be integer-encoded, and there is only one buffer for their digits.
+    // If the first two sources have the same length, combine them in one pass, which saves a copy.
+    // Do not do this for short strings. Both might be stored as integers, and there is only one
+    // buffer in which to convert an integer to text.
     if (next < count && n > Decimal.MAX_LENGTH && BitString.length(sources[next]) == n) {
       combiner.combine(
           operation, source, BitString.address(sources[next++], result + length), result, n);

@@ -80,11 +80,11 @@ final class BitRangeCommands implements CommandGroup {
   }
 
   /**
-   * Looks up the string. If the key has the wrong type and the range is invalid too, reports the
-   * range error, as Redis does since 7.4. If the key is missing, the range is not checked, as in
-   * Redis 7.0.
+   * Looks up the string, and returns 0 if the key is missing. As in Redis 7.4 and later, an error
+   * in the range arguments takes precedence over WRONGTYPE. As in Redis 7.0, the range arguments
+   * are not checked if the key is missing.
    *
-   * @param start argument index of the range start
+   * @param start the index of the first range argument
    */
   private static long find(Call call, int start) {
     try {
@@ -175,7 +175,10 @@ final class BitRangeCommands implements CommandGroup {
     throw CommandError.SYNTAX;
   }
 
-  /** Sets the range from indexes that count from the end when negative. */
+  /**
+   * Converts the command's start and end indexes to the bit positions {@link #first} and {@link
+   * #last}. A negative index counts from the end of the string.
+   */
   private void range(long length, long start, long end, boolean inBits) {
     if (inBits) {
       range(length * 8, start, end);

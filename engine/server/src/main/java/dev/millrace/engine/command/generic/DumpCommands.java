@@ -184,11 +184,11 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Re-encodes a newer payload in Redis 7.0 format for propagation, because a replica on another
-   * version could reject the original. A hash with field expiry is left as is, because 7.0 has no
-   * format for it.
+   * Converts a RESTORE payload from a newer RDB version to the format of Redis 7.0. The converted
+   * payload is propagated, because a replica that runs another version could reject the original. A
+   * hash with field TTLs is not converted, because Redis 7.0 has no format for it.
    *
-   * @return whether {@link #payload} now holds the re-encoded value
+   * @return whether {@link #payload} now holds the converted value
    */
   private boolean rewriteLaterPayload(Call call, long entry) {
     return payload.isOfLaterVersion()
@@ -313,8 +313,8 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Returns a suffix for the error message that suggests {@code skip-unsupported-types}. The suffix
-   * is empty for ordinary clients, because that setting does not apply to their RESTORE commands.
+   * Returns a hint about {@code skip-unsupported-types}, to be appended to the error message.
+   * Ordinary clients get no hint, because that setting does not apply to their RESTORE commands.
    */
   private static String hint(Call call, boolean absent) {
     return absent && call.client().isMasterOrInternal() ? " (" + SkippedData.HINT + ")" : "";

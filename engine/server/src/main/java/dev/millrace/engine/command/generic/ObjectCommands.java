@@ -169,8 +169,8 @@ final class ObjectCommands implements CommandGroup {
   }
 
   /**
-   * Whether Redis would use shared integer objects. It does so unless maxmemory is set and the
-   * eviction policy needs per-value access data.
+   * Whether Redis would let keys share one object for each small integer. Redis stops sharing if
+   * {@code maxmemory} is set and the eviction policy tracks each value's use, as LRU and LFU do.
    */
   private boolean sharesNumbers(Keyspace keyspace) {
     if (!limitsMemory.getAsBoolean()) {

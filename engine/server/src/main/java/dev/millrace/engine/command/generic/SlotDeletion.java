@@ -134,8 +134,9 @@ public final class SlotDeletion implements CommandGroup {
 
   private static void deleteEntry(Call call, Database database, long entry) {
     long hash = call.keyspace().hashOf(entry);
-    // Report the change first, because deleting the entry frees the key name. No client can see the
-    // key in between: keyChanged() only flags the affected clients, which run later.
+    // Report the change before deleting the entry, because the deletion frees the key name.
+    // Reporting early is safe: keyChanged() only flags the affected clients, and they do not run
+    // until the key is gone.
     call.keyChanged(database, Entry.keyAddress(entry), Entry.keyLength(entry), hash);
     database.delete(entry, hash);
     call.changed();

@@ -1,12 +1,15 @@
 package dev.millrace.engine.command.geo;
 
 /**
- * Encodes positions as geohashes of up to 52 bits, with longitude in the odd bits and latitude in
- * the even bits, so that each cell is a contiguous score range. Latitude is limited to the Web
- * Mercator range. Scores are identical to Redis's.
+ * Encodes positions as geohashes of up to 52 bits, which serve as sorted set scores. The odd bits
+ * hold the longitude, and the even bits hold the latitude. Latitude is limited to the Web Mercator
+ * range. Scores are identical to Redis's.
  *
- * <p>A cell is identified by its bits and its steps (the number of bisections per axis). Stateless
- * and thread-safe.
+ * <p>A geohash names a rectangular cell of the map. Its precision is given in <em>steps</em>, and
+ * each step halves the cell's width and height. The positions within one cell form a contiguous
+ * range of scores.
+ *
+ * <p>Stateless and thread-safe.
  */
 final class GeoHash {
   static final int STEPS_MAX = 26;

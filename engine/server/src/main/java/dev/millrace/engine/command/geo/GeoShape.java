@@ -32,7 +32,10 @@ final class GeoShape {
   double longitude;
   double latitude;
 
-  /** Metres per unit of the command's distances (m, km, ft or mi). */
+  /**
+   * The length in metres of the command's distance unit (m, km, ft or mi); for example, 1000 for
+   * km.
+   */
   double unit;
 
   /** The box dimensions, in the command's distance unit. */

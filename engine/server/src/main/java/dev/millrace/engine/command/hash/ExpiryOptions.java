@@ -95,7 +95,12 @@ final class ExpiryOptions {
     return 0;
   }
 
-  /** Whether a field's expiry may change from {@code before} to {@code at}. */
+  /**
+   * Whether the NX/XX/GT/LT conditions allow a field's expiry time to be changed.
+   *
+   * @param before the current expiry time
+   * @param at the new expiry time
+   */
   boolean allows(long before, long at) {
     boolean has = before != HashType.NO_EXPIRY;
     // A field without an expiry has an infinite TTL: GT never holds and LT always does.

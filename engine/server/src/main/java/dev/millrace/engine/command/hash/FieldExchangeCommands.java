@@ -336,8 +336,9 @@ final class FieldExchangeCommands implements CommandGroup {
       call.changed(doneCount);
       fields(named(call, 2 + doneCount, HDEL), call);
       call.keyChanged(1);
-      // A step of 2 means that this is HSETEX with an expiry in the past. It has already published
-      // an hset event for all its fields, so the hdel event must list the same fields.
+      // The step is 2 only for HSETEX, whose arguments are field-value pairs. HSETEX deletes fields
+      // if its expiry time is in the past. It has already published an hset event for all its
+      // fields, so the hdel event must list the same fields.
       (step == 2 ? event.begin(call).addPairs(call, first, end) : eventForChangedFields(call))
           .publish(call, "hdel");
       if (emptied) {

@@ -36,12 +36,12 @@ final class FieldExpiryCommands implements CommandGroup {
   private static final long LATEST_MILLIS = (1L << 46) - 1;
 
   /**
-   * A far-future expiry time. Each propagated HPERSIST is preceded by a command that sets this
-   * expiry on the same fields.
+   * A far-future expiry time, used to propagate HPERSIST safely.
    *
-   * <p>This protects a Redis server that applies HPERSIST late, from its master or its AOF. If the
-   * old expiry time has passed by then, Redis ignores HPERSIST and loses the field. Redis does
-   * accept a new expiry time for such a field, and HPERSIST then succeeds.
+   * <p>A Redis server may replay HPERSIST, from its master or its AOF, after the field's old expiry
+   * time has passed. Redis then ignores HPERSIST and loses the field. However, Redis still accepts
+   * a new expiry time for such a field. Millrace therefore propagates two commands: one that sets
+   * this expiry time, and then HPERSIST.
    */
   static final long BEFORE_PERSIST_MILLIS = LATEST_MILLIS;
 

@@ -89,11 +89,12 @@ final class FieldOptions {
   }
 
   /**
-   * Skips ahead to the last expiry option before FIELDS, and returns its index. Returns {@code at}
-   * if that argument is not an expiry option.
+   * Returns the index of the next option to parse. If the given argument is an expiry option such
+   * as EX, the result is the index of the last expiry option before FIELDS. Otherwise the index is
+   * returned unchanged.
    *
-   * <p>A Valkey master accepts several expiry options and applies only the last. It propagates all
-   * of them, although the earlier ones may be invalid.
+   * <p>A Valkey master accepts several expiry options, applies only the last, and propagates all of
+   * them. The earlier ones may be invalid, so they must be skipped.
    */
   private int lastExpiry(Call call, int at) {
     int last = at;

@@ -176,7 +176,8 @@ public final class HyperLogLogCommands implements CommandGroup {
       value.makeDense();
     }
     if (value.isDense()) {
-      // Overwriting loses nothing, because the destination's registers are part of the union.
+      // The destination can simply be overwritten, because collect() has already merged its old
+      // registers into the union.
       union.writeTo(value.address());
     } else {
       for (int i = union.nextRaised(0); i < HyperLogLog.REGISTERS; i = union.nextRaised(i + 1)) {

@@ -83,8 +83,8 @@ final class EditCommands implements CommandGroup {
       throw CommandError.NO_SUCH_KEY;
     }
     long given = call.longArgument(2);
-    // If the command comes from a master, truncate the index to 32 bits. Redis 7.2 and later apply
-    // LSET to the truncated index, but propagate the original one.
+    // Redis 7.2 and later truncate LSET's index to 32 bits, but propagate the original index. If
+    // the command comes from a master, truncate the index too, so that the same element is changed.
     boolean cut = call.client().isMasterOrInternal() && lists.length(entry) <= Integer.MAX_VALUE;
     long index = cut ? (int) given : given;
     if (lists.set(call.database(), entry, call.keyHash(1), index, call.address(3), call.length(3))

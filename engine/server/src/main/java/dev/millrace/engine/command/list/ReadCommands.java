@@ -182,8 +182,9 @@ final class ReadCommands implements CommandGroup {
    */
   private long replyWithMatches(Call call, long entry, long rank, long count, long most) {
     boolean forward = rank > 0;
-    // Math.abs() leaves Long.MIN_VALUE negative, so that rank acts like -1, as in Redis 7.0. For
-    // later versions, treat it as the largest possible rank.
+    // RANK may be Long.MIN_VALUE, for which Math.abs() stays negative. It then acts like RANK -1,
+    // which matches Redis 7.0. When emulating a later version, use the largest possible rank
+    // instead.
     long wanted =
         rank == Long.MIN_VALUE && !call.repliesAsRedis70() ? Long.MAX_VALUE : Math.abs(rank);
     long index = forward ? 0 : lists.length(entry) - 1;

@@ -80,7 +80,8 @@ public final class OnceCommand implements AutoCloseable {
   /**
    * Creates the command.
    *
-   * @param evicts whether deduplication records could be evicted
+   * @param evicts tells whether the current memory settings could evict the keys that hold
+   *     deduplication records
    */
   public OnceCommand(
       CommandLookup commands,
@@ -128,8 +129,9 @@ public final class OnceCommand implements AutoCloseable {
 
   private List<KeyFinder.Key> keys(Request asked, int at) {
     Command nested = commandAt(asked, at + NESTED);
-    // Report no keys for a NOSCRIPT command, which MILLRACE ONCE rejects anyway. MILLRACE ONCE is
-    // itself NOSCRIPT, so this also prevents recursion if it wraps itself.
+    // Report no keys if the wrapped command has the NOSCRIPT flag, because such a command is
+    // rejected anyway. MILLRACE ONCE has that flag too, so this method does not recurse if one
+    // MILLRACE ONCE wraps another.
     return nested == null || nested.has(NOSCRIPT)
         ? List.of()
         : KeyFinder.find(nested, asked, at + NESTED);
@@ -163,8 +165,9 @@ public final class OnceCommand implements AutoCloseable {
           "ERR session expired; the outcome of its commands is no longer recorded");
     }
     Command command = requireSupported(call);
-    // The commands that runOnce() executes overwrite the shared Call, so save its state and restore
-    // it afterwards. They do not overwrite the client's Request.
+    // runOnce() executes nested commands, which reuse this Call object. Save its state now and
+    // restore it afterwards. The client's Request needs no copy, because the nested commands do not
+    // modify it.
     Request asked = call.request();
     Client client = call.client();
     serverMillis = call.serverMillis();

@@ -249,7 +249,10 @@ public final class Libraries implements AutoCloseable {
     }
   }
 
-  /** The effective command flags of an FCALL request, or null if the function is unknown. */
+  /**
+   * Returns a placeholder command that carries the flags of the function named in an FCALL request.
+   * Returns null if the function does not exist.
+   */
   @Nullable Command kind(Request request) {
     Library.Function function = functions.get(folded(request.text(1)));
     return function == null ? null : ScriptKinds.of(function.flags());

@@ -249,9 +249,9 @@ final class LuaReplies {
   /**
    * Pops the top Lua value and writes it as a reply.
    *
-   * @param protocol the version selected by {@code redis.setresp}
-   * @param runs updates the error statistics if the value contains errors that have not been
-   *     counted yet
+   * @param protocol the RESP version that the script selected with {@code redis.setresp}
+   * @param runs the script runner, which adds any errors in the value to the error statistics,
+   *     unless they were already counted
    */
   static void write(long lua, ReplyWriter out, int protocol, ScriptRunner runs) {
     if (!LuaApi.checkStack(lua, SLOTS)) {
