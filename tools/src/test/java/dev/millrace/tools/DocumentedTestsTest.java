@@ -61,7 +61,10 @@ class DocumentedTestsTest {
     assertThat(runTest("PowerCutTest", ONE_TEST, 1).status()).isEqualTo(1);
   }
 
-  /** Runs the script with a fake Maven, which prints its arguments and the given summary. */
+  /**
+   * Runs {@code config/run-test} with a fake Maven. The fake prints its arguments and the given
+   * test summary, and exits with the given status.
+   */
   private Outcome runTest(String selection, String summary, int mavenStatus)
       throws IOException, InterruptedException {
     Path maven = bin.resolve("mvn");

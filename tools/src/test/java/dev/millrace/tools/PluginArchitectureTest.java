@@ -10,9 +10,11 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.stream.Stream;
 
 /**
- * Restricts the Millrace packages that each plugin may import. These lists are meant to shrink:
- * before extending one, check whether a command or {@code PartContext} can provide what the plugin
- * needs. The test lives in this module because it needs all plugins on the class path.
+ * Checks that each plugin imports only the Millrace packages on its allow-list. We want these lists
+ * to get shorter. Before you add a package, check whether a command or {@code PartContext} can
+ * provide what the plugin needs.
+ *
+ * <p>The test lives in this module because it needs all plugins on the class path.
  */
 @AnalyzeClasses(
     packages = "dev.millrace.engine",

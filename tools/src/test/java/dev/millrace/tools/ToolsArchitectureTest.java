@@ -8,7 +8,10 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** The dependency rules of this module. Consider the layering before extending an allow-list. */
+/**
+ * The dependency rules of this module. Before you allow another package, check that the new
+ * dependency fits the layering of the modules.
+ */
 @AnalyzeClasses(
     packages = "dev.millrace.tools",
     importOptions = ImportOption.DoNotIncludeTests.class)
@@ -45,8 +48,8 @@ class ToolsArchitectureTest {
           .resideInAPackage("software.amazon..");
 
   /**
-   * Bans the AWS SDK's credential and region providers that can call a metadata service without the
-   * user's consent.
+   * Some credential and region providers of the AWS SDK can call a metadata service without the
+   * user's consent. The tools must not use those providers.
    */
   @ArchTest
   static final ArchRule NO_DEFAULT_CHAIN_OF_THE_SDK_IS_USED =

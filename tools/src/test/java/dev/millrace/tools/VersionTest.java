@@ -12,8 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that version numbers agree. Packages take theirs from the Maven build, while the programs
- * print the one in {@link Release}.
+ * Checks that the version number is the same everywhere. It is defined in two places: the release
+ * packages take it from the Maven build, and the programs take it from {@link Release}.
  */
 class VersionTest {
   @ParameterizedTest

@@ -39,8 +39,10 @@ class LatencyCommandTest {
   }
 
   /**
-   * Returns a number from the table under {@code heading}. Uses the first line whose label starts
-   * with {@code row}.
+   * Returns one number from the benchmark's output.
+   *
+   * @param heading the heading above the table
+   * @param row a prefix of the row's label; the first matching row is used
    */
   private double cell(String heading, String row, int column) {
     String text = tables.toString();

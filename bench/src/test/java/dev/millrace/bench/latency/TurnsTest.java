@@ -42,7 +42,10 @@ class TurnsTest {
   private final Turns<FakeServer> turns = new Turns<>(both, new SplittableRandom(1));
   private int attempts;
 
-  /** Returns a sample whose request count is the attempt number. */
+  /**
+   * Returns a fake measurement. Its request count is 1 for the first call, 2 for the second and so
+   * on, so that a test can tell which attempt was kept.
+   */
   private Sample attempt() {
     return new Sample(new Run(++attempts, 1, 0), Map.of());
   }

@@ -308,7 +308,10 @@ class ReplicationRunsTest {
         .matches("[1-9][\\d,]+ \\(.*");
   }
 
-  /** Runs a benchmark and returns its table, by contender and metric. */
+  /**
+   * Runs a benchmark and returns its results, keyed first by column (usually the server) and then
+   * by metric.
+   */
   private static Map<String, Map<String, String>> run(String words, String... more) {
     return columns(report(words, more));
   }

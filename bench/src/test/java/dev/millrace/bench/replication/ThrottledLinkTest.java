@@ -26,7 +26,8 @@ class ThrottledLinkTest {
       long start = System.nanoTime();
       Thread.ofPlatform().daemon().start(() -> writeAndClose(server));
       assertThat(client.getInputStream().readAllBytes()).hasSize(BYTES);
-      // The transfer takes half a second at this rate, less an initial burst.
+      // At this rate the transfer takes 500 ms. Require only 400 ms, because the link allows an
+      // initial burst.
       assertThat(System.nanoTime() - start).isGreaterThan(400_000_000L);
       assertThat(link.drops()).isEqualTo(1);
     }

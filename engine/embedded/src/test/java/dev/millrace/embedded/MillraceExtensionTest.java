@@ -114,7 +114,10 @@ class MillraceExtensionTest {
     USED.add(server);
   }
 
-  /** Runs the classes, which must pass and leave no server behind. */
+  /**
+   * Runs the given test classes. Asserts that they pass, and that the directories of their servers
+   * are deleted afterwards.
+   */
   private static void run(Class<?>... classes) {
     LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request();
     for (Class<?> type : classes) {

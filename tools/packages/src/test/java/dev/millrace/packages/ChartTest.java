@@ -164,8 +164,8 @@ class ChartTest {
   void resourceNamesShouldBeValidForAnyHelmReleaseName(String release) throws Exception {
     String rendered = helm("mode=voters," + EVERYTHING, "template", release).outputOfSuccess();
 
-    // A name may have at most 52 characters: Kubernetes appends 11 to a StatefulSet's name, and
-    // labels are limited to 63.
+    // Kubernetes builds a label by appending 11 characters to a StatefulSet's name. Labels are
+    // limited to 63 characters, so a name may have at most 52.
     assertThat(all("\n  name: (.*)", rendered))
         .isNotEmpty()
         .allMatch(name -> name.matches("[a-z][a-z0-9-]{0,51}"));

@@ -49,7 +49,10 @@ class PackagesTest {
       "millrace demo --dataset-mb 3 --missed-mb 6 --segment-mb 1 --calm-seconds 1 --dir .";
   private static final String EQUAL_DIGESTS = "DIGEST, replica +[0-9a-f]{40} +equal";
 
-  /** A shell function that waits for the last background job to serve on a port. */
+  /**
+   * A shell function that waits until the server on the given port replies to PING. The server must
+   * be the shell's most recent background job.
+   */
   private static final String AWAIT =
       "await() { until redis-cli -p $1 ping 2>&1 | grep -q PONG; do kill -0 $!; sleep 0.2; done; }\n";
 
@@ -108,7 +111,8 @@ class PackagesTest {
     use(List.of(program, "server", "--port", Integer.toString(port), "--dir", data.toString()));
     assertThat(run(program, "aof", "verify", data.toString())).contains("Intact");
 
-    // With AOTMode=on, the JVM fails if the AOT cache does not match these jars.
+    // Check that the packaged AOT cache matches the packaged jars. With AOTMode=on, the JVM refuses
+    // to start if it does not.
     String java = directory.resolve("lib/runtime/bin/java").toString();
     List<String> kept = new ArrayList<>(List.of(java));
     for (String flags : List.of("jvm", "program", "server")) {

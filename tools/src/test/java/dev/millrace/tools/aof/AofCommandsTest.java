@@ -169,7 +169,8 @@ class AofCommandsTest {
             .orElseThrow();
     int position = (int) (Files.size(log.resolve(damaged)) / 2);
     flip(damaged, position);
-    // Also corrupt a later segment. Verify must still report the earlier corruption as the first.
+    // Also corrupt a later segment. "aof verify" must still report the first corrupt byte, which is
+    // in the earlier segment.
     flip(segments().getLast(), 100);
 
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
@@ -309,7 +310,7 @@ class AofCommandsTest {
         CommandLineRun.of("aof", "dump", data, "--from", from, "--to", from + 1, "--full");
     assertThat(run.lines().subList(1, run.lines().size()))
         .containsExactly(from + " SET key:0 " + VALUE);
-    // An offset inside a command starts the dump at the next command.
+    // If --from points into the middle of a command, the dump starts at the next command.
     assertThat(CommandLineRun.of("aof", "dump", data, "--from", from + 1).lines().get(1))
         .isEqualTo(all.get(5));
   }
@@ -405,9 +406,9 @@ class AofCommandsTest {
 
   @Test
   void truncateShouldRespectTheAofLockFile() throws Exception {
-    // The truncate command looks for other processes that have the AOF open. It misses this server,
-    // which runs in the same JVM, just as it would miss a server in another container. So it must
-    // detect the server by the lock file.
+    // "aof truncate" looks for other processes that have the AOF open. That check cannot find a
+    // server in another container, nor this server, which runs in the same JVM. Only the lock file
+    // shows that the AOF is in use.
     try (LiveServer server = new LiveServer(data)) {
       CommandLineRun run = CommandLineRun.of("aof", "truncate", data, baseOffset());
       assertThat(run.status()).isEqualTo(1);

@@ -42,7 +42,7 @@ class PastTest {
   }
 
   private CommandLineRun run(Object... arguments) {
-    // Wait for the AOF, which receives a write a few milliseconds after the write is acknowledged.
+    // A write reaches the AOF a few milliseconds after it is acknowledged, so wait for it.
     client.waitAOF(1, 0, 5000);
     CommandLineRun run = CommandLineRun.of(arguments);
     assertThat(run.status()).as(run.err() + run.out()).isZero();

@@ -19,10 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that a backup in a bucket stays restorable under faults. Backup writers compete for the
- * bucket, without the lease that normally keeps all but one of them out. Meanwhile the master fails
- * over and the backup is pruned. Requests to the bucket may fail, lose their replies or arrive
- * late.
+ * Tests that a backup in a bucket stays restorable under faults. Normally a lease ensures that only
+ * one backup process writes to a bucket. This test omits the lease, so several writers compete.
+ * Meanwhile the master fails over and the backup is pruned. Requests to the bucket may fail, lose
+ * their replies or arrive late.
  *
  * <p>After every change to the bucket, the test simulates a crash. It then restores the backup to
  * each point in time that {@code backup status} lists, and checks that a new writer can resume.
@@ -130,7 +130,7 @@ class BucketFaultsTest {
     try {
       writer.close();
     } catch (IOException asIfKilled) {
-      // Data that the writer had not uploaded is lost, as in a crash.
+      // Treat a failed close like a crash: any data that the writer had not uploaded is lost.
     }
   }
 

@@ -61,8 +61,9 @@ class BucketRestoreTest {
   }
 
   /**
-   * Returns a copy of the bucket taken while a backup is running. It holds a base snapshot, a
-   * finished segment, and the incremental uploads of the open segment.
+   * Runs a backup, and returns a copy of the bucket from before the backup stops. The copy holds a
+   * base snapshot, a finished segment, and the pieces of the current segment that were uploaded so
+   * far.
    */
   private MemoryStore running() throws IOException {
     try (SteppedBackup backup = new SteppedBackup(master, bucket, root, 1)) {
@@ -205,9 +206,9 @@ class BucketRestoreTest {
     assertThat(made.resolve("appendonlydir/base-0.rdb")).hasBinaryContent(dataset);
     assertThat(made.resolve("appendonlydir/stream-" + "0".repeat(20) + ".aof"))
         .hasBinaryContent(large);
-    // Expect one request for each part of a file. If the part was already downloaded, that request
-    // fetches only the part's index. The local copy of "base 2" is corrupt, so that part needs a
-    // second request.
+    // Large files are stored in parts, and the restore sends one request per part. For a part that
+    // it has already downloaded, it fetches only the index. "base 2" appears twice because its
+    // local copy is corrupt and must be downloaded again.
     assertThat(read.stream().filter(name -> name.contains(" ")))
         .containsExactlyInAnyOrder("base 0", "base 1", "base 2", "base 2", "stream 0", "stream 1");
   }

@@ -32,8 +32,8 @@ import redis.clients.jedis.util.JedisClusterCRC16;
  * Tests restoring a two-shard backup to a time when a slot was being migrated. The tests write the
  * backup files directly, without a server.
  *
- * <p>Earlier releases did not label the writes that a migration makes. Most tests imitate their
- * backups, and omit those labels.
+ * <p>The server labels the writes of a migration in its replication stream, but earlier releases
+ * did not. Most tests omit the labels, to imitate a backup of such a release.
  */
 class ClusterRestoreTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));

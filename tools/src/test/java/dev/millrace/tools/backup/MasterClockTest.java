@@ -14,10 +14,12 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a backup assigns times to the writes that it missed during a failover. The backup uses
- * the {@link TimeMark}s of the promoted replica, which record when that replica received each
- * write. The backup ignores such times after a gap, because the replica may have been disconnected
- * and received the writes late.
+ * Tests how a backup assigns times to the writes that it missed during a failover. The promoted
+ * replica has {@link TimeMark}s that record when it received those writes, and the backup normally
+ * uses them.
+ *
+ * <p>A long gap before these marks suggests that the replica was disconnected, and received the
+ * writes late. In that case the backup ignores the marks.
  */
 class MasterClockTest {
   private static final TimeMark LAST_OF_OLD_MASTER = new TimeMark(100, 31_500, MASTER);

@@ -61,9 +61,10 @@ class OverlappingBranchesTest {
       throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
-      // The old history ends at second 6, so the new history must take only later timestamps from
-      // the master. The master's earlier timestamps do not reflect the writes that it lost. Once
-      // the old history is pruned, they would make a restore return the wrong data.
+      // The old history ends at second 6, so the new history must use only the master's timestamps
+      // after that second. The earlier ones are misleading, because they do not account for the
+      // writes that the master lost. If the backup stored them, a restore would return wrong data
+      // once the old history is pruned.
       assertThat(backup.target.lastKnown(master.offset(), true)).isEqualTo(markAt(6));
       master.skip(3);
       master.tick(0);

@@ -48,7 +48,8 @@ class ReshardedClusterTest {
   private static final int SLOTS = 16384;
 
   /**
-   * The hash tags of the test's keys. The first tag maps to the slot of the change stream's key.
+   * The hash tags of the test's keys. The first tag is the name of the change stream, so that some
+   * keys share a slot with the change stream.
    */
   private static final List<String> TAGS = List.of(STREAM, "a", "b", "c");
 
@@ -228,8 +229,8 @@ class ReshardedClusterTest {
   }
 
   /**
-   * Adds a replica that never acknowledges. Slot imports into its master then cannot finish, and
-   * stay in the "following" state.
+   * Adds a replica and then breaks its replication link. A slot import waits for the replicas of
+   * the target, so any import into this master stays in the "following" state.
    */
   private LiveServer stalledReplicaOf(LiveServer master) throws Exception {
     LiveServer replica = replicaOf(master);
@@ -363,9 +364,9 @@ class ReshardedClusterTest {
     write();
     awaitModelIn(copy);
 
-    // Move slots in both directions while the consumer is down. Whichever shard the restarted
-    // consumer reads first, it sees some slot arrive there before it sees that slot leave the other
-    // shard.
+    // Make the consumer see a migration out of order: the keys arrive at the target before they
+    // leave the source. To do that, move slots while the consumer is down. Move them in both
+    // directions, because the restarted consumer may read either shard first.
     consumer.destroyForcibly().waitFor();
     write();
     importSlot(second, first, "b");

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /**
- * Tests uploads that outlast both the master's {@code repl-timeout} and the backup's {@code
- * --s3-timeout}.
+ * Tests uploads that take longer than both the master's {@code repl-timeout} and the backup's
+ * {@code --s3-timeout}.
  */
 @Tag("server")
 @Tag("long")
@@ -94,7 +94,8 @@ class SlowStoreTest {
                     () -> new Jedis("127.0.0.1", port, 30_000),
                     client -> client.ping().equals("PONG"))) {
       fill(master);
-      // Hold the uploads until Redis gives up. A fixed delay can be too short on a busy machine.
+      // Block the uploads until Redis logs that the replica has timed out. A fixed delay could be
+      // too short on a busy machine.
       store.before((call, name) -> {
         if (call == MemoryStore.Call.PUT && name.contains("/base-")) {
           Awaitility.await()

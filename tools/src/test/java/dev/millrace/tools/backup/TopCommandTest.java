@@ -49,8 +49,9 @@ class TopCommandTest {
   }
 
   /**
-   * Writes a backup with one segment per list of commands. The segments are one second apart,
-   * starting after START. The base snapshot selects database 3.
+   * Writes a backup. Each inner list holds the commands of one second and becomes one segment,
+   * beginning with the second after START. The commands run in database 3 unless they select
+   * another.
    */
   private static void backUp(Path place, List<List<String>> seconds) throws IOException {
     BackupDirectory directory = new BackupDirectory(Files.createDirectories(place), _ -> {});

@@ -43,8 +43,8 @@ final class Access {
     }
 
     /**
-     * Returns this user's ACL rules for a voter. They differ because a voter rejects rules that
-     * name commands it lacks.
+     * Returns the ACL rules that this user has on a voter. We cannot reuse the rules for data
+     * nodes, because a voter has fewer commands and rejects rules for unknown ones.
      */
     private String rulesAtVoters() {
       return switch (this) {

@@ -20,7 +20,10 @@ import java.util.stream.Collectors;
 class Cluster extends Deployment {
   private static final int SLOTS = 16_384;
 
-  /** Node IDs, saved for CLUSTER FORGET because a node that loses its volume also loses its ID. */
+  /**
+   * The cluster ID of each node. CLUSTER FORGET needs the old ID of a node that has lost its
+   * volume, and that node can no longer tell us.
+   */
   private final Map<Server, String> ids = new HashMap<>();
 
   private final List<String> forgottenIds = new ArrayList<>();
@@ -127,8 +130,8 @@ class Cluster extends Deployment {
   }
 
   /**
-   * Starts a node from a restored volume. Repeats CLUSTER FORGET, because the restored nodes.conf
-   * may list nodes that have since been removed.
+   * Starts a node from a restored volume. Its old nodes.conf may list nodes that have since been
+   * removed, so this method sends CLUSTER FORGET for them again.
    */
   @Override
   final void startRestored(Server node) throws IOException {
@@ -199,9 +202,11 @@ class Cluster extends Deployment {
 
   /**
    * Runs an atomic slot import, and calls {@code halfway} after the keys are copied but before the
-   * slot changes owner. To hold the import at that point, this method suspends the target's
-   * replica. It also suspends the target during the call, so that the target falls behind the
-   * writes on the source.
+   * slot changes owner.
+   *
+   * <p>The import waits for the target's replica, so this method suspends that replica to stop the
+   * import at the right point. It also suspends the target while the callback runs, so that the
+   * target falls behind the source.
    */
   final void importSlot(int slot, Shard shard, Runnable halfway) throws Exception {
     Server target = shard.master();

@@ -66,7 +66,8 @@ class CombinationsTest {
     try (Workload workload = new Workload(deployment, scratchPort, random.split())) {
       Operator operator = new Operator(deployment, workload, story, random.split());
       List<Operation> operations = site.plan.operations();
-      // If the plan restores a volume, take its snapshot at a random earlier step.
+      // RESTORE_VOLUME needs a volume snapshot. If the plan has that operation, pick a random
+      // earlier moment to take the snapshot.
       int restore = operations.indexOf(Operation.RESTORE_VOLUME);
       int snapshot = restore < 0 ? -1 : random.nextInt(restore + 1);
       workload.start();

@@ -17,9 +17,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Consumes every shard's change stream for both uses that the manual describes: copying the
- * dataset, and reacting to client writes. Each shard is copied into its own database on a scratch
- * server.
+ * Reads the change stream of every shard. Covers both use cases in the manual: it keeps a copy of
+ * the dataset, and it records each client write. The copy is kept on a scratch server, with one
+ * database per shard.
  */
 final class Consumer implements AutoCloseable {
   static final String STREAM = "changes";

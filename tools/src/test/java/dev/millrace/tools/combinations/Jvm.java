@@ -78,8 +78,8 @@ final class Jvm implements Release {
   }
 
   /**
-   * Performs the AOT training run. It starts a voter and a node with all features, which together
-   * load most of the classes that any program needs.
+   * Performs the training run that creates the AOT caches. Starts one voter and one node, with all
+   * features enabled. These two processes load most of the classes that any of our programs needs.
    */
   private void train() throws Exception {
     Plan plan = new Plan(0, Kind.CLUSTER_WITH_VOTERS, EnumSet.allOf(Feature.class), List.of());

@@ -14,8 +14,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Records every write sent, to determine which datasets are valid at any time. Each write appends
- * its number to a key or deletes the key, so values reveal lost, duplicated and reordered writes.
+ * Records every write that clients send, and uses that record to check whether a dataset is valid
+ * for a given time. A write either appends its own sequence number to a key, or deletes the key. A
+ * value such as "1,2,4," therefore shows whether writes were lost, duplicated or reordered.
  *
  * <p>Thread-safe.
  */
@@ -23,22 +24,22 @@ final class Model {
   /** The special write number that stands for a DEL. */
   static final int DELETE = -1;
 
-  /** The acknowledgement time of a write that was never acknowledged. */
+  /** Used in place of the acknowledgement time if a write was never acknowledged. */
   static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * The tolerance for write timestamps. The server stamps a write with the time at which the
-   * current iteration of its executor loop began. On a busy machine, that can be up to this long
-   * before the client sent the write.
+   * How much earlier than its send time a write may be timestamped. The server gives each write the
+   * time at which the current iteration of its executor loop began. On a busy machine, that
+   * iteration may have begun well before the client sent the write.
    */
   static final long ROUND_MILLIS_MAX = 200;
 
   record Write(int number, String node, long sentMillis, long acknowledgedMillis) {}
 
   /**
-   * Allows a failed node to lose the writes that it acknowledged between {@code fromMillis} and
-   * {@code toMillis}. The node failed at {@code failedMillis}, so a dataset from before that time
-   * must still contain those writes.
+   * Describes the writes that a node failure is allowed to lose: those that the node acknowledged
+   * between {@code fromMillis} and {@code toMillis}. The loss happens at {@code failedMillis}. A
+   * dataset that is restored to an earlier time must still contain those writes.
    */
   record Loss(String node, long failedMillis, long fromMillis, long toMillis) {
     boolean excuses(Write write, long atMillis) {
@@ -61,8 +62,8 @@ final class Model {
   }
 
   /**
-   * Finds the keys whose values are impossible at the given time. Returns the name, value and write
-   * history of each.
+   * Checks a dataset as of the given time. Returns one message for each key whose value the
+   * recorded writes cannot explain. The message has the key, its value and its writes.
    */
   synchronized List<String> violations(Map<String, String> dataset, long atMillis) {
     Set<String> keys = new TreeSet<>(writes.keySet());

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  */
 record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operations) {
   /**
-   * The number of seeds needed for pairwise coverage of deployment kinds, features and operations.
+   * The number of seeds needed for pairwise coverage. Together, the plans of these seeds contain
+   * every allowed pair; see {@link #pairs}.
    */
   static final int COVERING_SEEDS = 30;
 
@@ -24,9 +25,9 @@ record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operati
   private static final int CANDIDATES = 60;
 
   /**
-   * Returns the plan for a seed. Generates several random candidates, and picks the one with the
-   * most {@link #pairs} that the plans of lower seeds have not covered. Purely random plans would
-   * need hundreds of seeds to cover all pairs.
+   * Returns the plan for a seed. Purely random plans would need hundreds of seeds to cover all
+   * {@link #pairs}. So this method generates several random candidates, and picks the one with the
+   * most new pairs. A pair is new if no plan of a lower seed contains it.
    */
   static Plan of(long seed) {
     Set<Set<Enum<?>>> covered = new HashSet<>();
@@ -64,7 +65,10 @@ record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operati
     return features.contains(feature);
   }
 
-  /** All pairs among this plan's kind, features and operations. */
+  /**
+   * Returns every combination of two items from this plan, where an item is the deployment kind, a
+   * feature or an operation. An example is TLS with KILL_NODE.
+   */
   Set<Set<Enum<?>>> pairs() {
     List<Enum<?>> all = new ArrayList<>(List.of(kind));
     all.addAll(features);

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 class RollingUpgradeTest {
   /**
-   * A value long enough that its command is preceded by a checksum in the replication stream.
-   * Release 0.2.0 predates such checksums.
+   * The current release writes a checksum into the replication stream before each long command, but
+   * release 0.2.0 does not know these checksums. This value is long enough to get one.
    */
   private static final String LONG_VALUE = "v".repeat(5000);
 

@@ -22,8 +22,8 @@ final class Story {
   }
 
   /**
-   * Prevents {@link #drawSecond} from picking any time up to now. Call this after a master was
-   * down, because the manual does not guarantee that a backup can be restored to such a time.
+   * Makes {@link #drawSecond} pick only times after now. Call this after a master was down, because
+   * the manual does not guarantee that a backup can be restored to a time during the outage.
    */
   void skipRestores() {
     restorableFromSecond = Instant.now().getEpochSecond() + 1;
@@ -40,7 +40,10 @@ final class Story {
     skipRestores();
   }
 
-  /** Lets clients write until the end of a second, and selects that second for a restore check. */
+  /**
+   * Picks the current or the next second, and waits until it is over while clients keep writing.
+   * The test later restores the backup to that second and checks the data.
+   */
   void restoreThisSecond() {
     long second = (System.currentTimeMillis() + 700) / 1000;
     secondsToRestore.add(second);

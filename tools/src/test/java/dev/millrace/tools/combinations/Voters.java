@@ -83,9 +83,9 @@ final class Voters {
   }
 
   /**
-   * Runs a command, and retries while the reply is TRYAGAIN. An attempt may take effect despite
-   * that reply, and the retry then fails with another error. So the reply must be OK only if there
-   * was no retry.
+   * Runs a command, and retries while the reply is TRYAGAIN. If no retry was needed, asserts that
+   * the reply is OK. After a retry any reply is accepted, because the earlier attempt may have
+   * taken effect, and repeating the command then gives an error.
    */
   private static void untilDecided(Server node, Object... command) {
     List<String> replies = new ArrayList<>();

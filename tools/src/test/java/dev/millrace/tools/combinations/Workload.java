@@ -72,8 +72,8 @@ final class Workload implements AutoCloseable {
   }
 
   /**
-   * Restarts the backup. While it is stopped, checks that another deployment cannot back up into
-   * the same directory.
+   * Stops the backup process, checks that another deployment cannot back up into the same
+   * directory, and starts the process again.
    */
   void restartBackupAfterAnotherDeployment() throws Exception {
     Backup files = backup.orElseThrow();

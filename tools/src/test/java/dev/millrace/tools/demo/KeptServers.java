@@ -12,8 +12,8 @@ final class KeptServers {
   private KeptServers() {}
 
   /**
-   * Writes the JVM options of test servers to a flags file, and tells the demos to start their
-   * servers with that file. The launcher script passes its options in the same way.
+   * Makes the demos start their servers with the same JVM options as other test servers. Passes the
+   * options in a flags file, as the launcher script does.
    *
    * @param directory the directory for the flags file
    */

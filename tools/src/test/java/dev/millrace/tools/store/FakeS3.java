@@ -61,8 +61,9 @@ public final class FakeS3 implements AutoCloseable {
   private volatile Function<Request, @Nullable Reply> script = _ -> null;
 
   /**
-   * The text that the server adds on both sides of each {@code If-Match} value. It is normally
-   * empty. Setting it to a quotation mark simulates a store that accepts only unquoted ETags.
+   * Empty by default. A quotation mark simulates a store that accepts only unquoted ETags. The
+   * server wraps each {@code If-Match} value in this text before comparing it, so a value that is
+   * already quoted no longer matches.
    */
   private volatile String quote = "";
 
@@ -111,7 +112,10 @@ public final class FakeS3 implements AutoCloseable {
     quote = "\"";
   }
 
-  /** Overrides the reply whenever the function returns non-null. */
+  /**
+   * Sets a function that can override the reply to each request. If the function returns null, the
+   * server handles the request normally.
+   */
   void script(Function<Request, @Nullable Reply> replies) {
     script = replies;
   }

@@ -41,8 +41,8 @@ public final class FaultyProxy implements AutoCloseable {
     STALL;
 
     /**
-     * Returns a random fault with a probability of {@code percent}, and otherwise NONE. Only faults
-     * that fail immediately are chosen.
+     * Returns a random fault in {@code percent} out of 100 calls on average, and otherwise NONE.
+     * Never returns TRICKLE or STALL, which make the client wait.
      */
     public static Fault quickOrNone(SplittableRandom random, int percent) {
       return random.nextInt(100) < percent
@@ -78,8 +78,8 @@ public final class FaultyProxy implements AutoCloseable {
   }
 
   /**
-   * Sets the source of faults for when none is queued. The supplier is called by one thread at a
-   * time.
+   * Sets the supplier that chooses the fault for a request when {@link #next} has queued none. The
+   * supplier is called by one thread at a time.
    */
   public synchronized void otherwise(Supplier<Fault> faults) {
     otherwise = faults;

@@ -18,8 +18,8 @@ final class Stores {
   private Stores() {}
 
   /**
-   * Opens a store with {@code endpoint} as the default for all AWS services. HOME defaults to a
-   * nonexistent directory.
+   * Opens a store with the given environment variables. By default, AWS_ENDPOINT_URL is {@code
+   * endpoint} and HOME is a nonexistent directory.
    */
   static ObjectStore open(
       String address, String endpoint, Map<String, String> environment, String... options)

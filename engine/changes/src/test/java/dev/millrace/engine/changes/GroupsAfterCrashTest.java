@@ -52,14 +52,17 @@ class GroupsAfterCrashTest {
       }
       node.rewrite();
       node.server.stop();
-      // AOF retention runs once a second. Slow down loading so that retention runs before the
-      // startup has finished.
+      // The server deletes old AOF segments once a second. Slow down loading so that this cleanup
+      // runs during startup. It must keep the changes that the consumer group has not read.
       node.server.restart("--aof-retention-size", "0", "--key-load-delay", "150000");
       assertThat(node.readGroup(">", 100)).hasSize(20);
     }
   }
 
-  /** Kills and restarts the server, asserts that XPENDING is unchanged, and returns it. */
+  /**
+   * Kills and restarts the server. Asserts that the XPENDING reply is the same as before, and
+   * returns that reply.
+   */
   private static String afterKill(LiveServer server) {
     String before = server.client().text("XPENDING", KEY, "g");
     server.kill();

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests that a change stream reader keeps an exact copy of the master across failovers. The reader
- * resumes where the error replies tell it to.
+ * Tests that a change stream reader keeps an exact copy of the master across failovers. When the
+ * reader's position is no longer valid, the error reply names an entry ID, and the reader resumes
+ * from that ID.
  */
 @Timeout(180)
 @Tag("server")
@@ -89,7 +90,7 @@ class ReaderThroughFailoversTest {
 
   private void read(int batches) {
     for (int batch = 0; batch < batches; batch++) {
-      // Any read may fail, because retention deletes segments in the background.
+      // Any read may fail, because the server deletes old AOF segments in the background.
       Object reply = master.replyToRead(position, 1 + random.nextInt(10));
       if (reply instanceof RespError error) {
         recover(error.text());

@@ -108,8 +108,9 @@ class ReadersTest {
   }
 
   /**
-   * Restarts the server from an RDB that has no replication ID, saved by stock Redis. Returns the
-   * change stream's snapshot entries.
+   * Deletes the AOF, and lets stock Redis save the RDB file again so that the file has no
+   * replication ID. Then restarts the server from that file, and returns the snapshot entries of
+   * its change stream.
    */
   private List<Change> restartFromRdbFile() {
     node.server.stop();

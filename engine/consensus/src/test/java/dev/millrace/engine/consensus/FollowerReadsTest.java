@@ -47,8 +47,8 @@ class FollowerReadsTest {
 
       group.cutOff(follower);
       group.cutOff(1 - follower);
-      // Wait for the follower's read lease to expire. Until then it may serve the last acknowledged
-      // value.
+      // Until its read lease expires, the follower may still return the last acknowledged value.
+      // Wait until it stops doing so.
       String reply =
           await()
               .atMost(Duration.ofSeconds(20))

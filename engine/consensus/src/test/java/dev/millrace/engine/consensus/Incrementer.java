@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that increments a counter with {@code MILLRACE ONCE}, retrying unacknowledged commands
- * on each node until it finds the leader.
+ * A client that increments a counter with {@code MILLRACE ONCE}. If a command is not acknowledged,
+ * the client retries it on one node after another until it finds the leader.
  *
  * <p>Owned by: its own thread; other threads may call {@link #repeated} after it has finished.
  */

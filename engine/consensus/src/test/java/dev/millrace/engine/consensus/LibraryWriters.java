@@ -137,7 +137,10 @@ final class LibraryWriters implements AutoCloseable {
   }
 
   /**
-   * Returns the libraries with no acknowledged write since the given {@link System#nanoTime} value.
+   * Returns the names of the client libraries that have not written successfully since the given
+   * time.
+   *
+   * @param nanos a value of {@link System#nanoTime}
    */
   List<String> stuckSince(long nanos) {
     return NAMES.stream()

@@ -124,7 +124,10 @@ final class LiveGroup implements AutoCloseable {
     }
   }
 
-  /** Waits for a leader with at least {@code copies} in-sync replicas, and returns its index. */
+  /**
+   * Waits until there is a leader with at least {@code copies} in-sync replicas. Returns the index
+   * of the leader.
+   */
   int awaitLeader(int copies) {
     int[] found = {-1};
     await()

@@ -31,8 +31,8 @@ class UncommittedWritesTest {
           RespClient atFollower = group.node(follower).connect()) {
         atLeader.text("SUBSCRIBE", "__keyevent@0__:set");
         atFollower.text("SUBSCRIBE", "__keyevent@0__:set");
-        // Killing a follower blocks commits until that follower is removed from the in-sync
-        // replicas.
+        // Kill a follower to keep the next write uncommitted for a while. The leader cannot commit
+        // until that follower is removed from the in-sync replicas.
         group.node((leader + 2) % 3).kill();
         writer.send("SET", "order", "paid");
         stock.client().text("REPLICAOF", "127.0.0.1", group.node(leader).port());

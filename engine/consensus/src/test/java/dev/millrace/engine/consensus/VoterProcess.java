@@ -15,7 +15,12 @@ final class VoterProcess implements AutoCloseable {
   private final String voters;
   private ServerProcess process;
 
-  /** Starts a voter. The list {@code voters} need not include the new voter. */
+  /**
+   * Starts a voter.
+   *
+   * @param voters the space-separated addresses for {@code consensus-voters}, which need not
+   *     include the address of this voter
+   */
   VoterProcess(int port, String voters) throws IOException, InterruptedException {
     this.port = port;
     this.voters = voters;

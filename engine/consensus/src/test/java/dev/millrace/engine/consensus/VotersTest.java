@@ -242,10 +242,11 @@ class VotersTest {
       voters.get(1).kill();
       voters.get(2).kill();
       soon(() -> assertThat(lead(voters.get(0), 3, "a")).contains(NO_MAJORITY));
-      // Even a no-op, such as removing a non-member, requires a quorum.
+      // The fourth voter has not been added yet, so removing it would change nothing. The request
+      // still requires a quorum.
       soon(() -> assertThat(change(voters.get(0), "REMOVE", fourth)).contains(NO_MAJORITY));
-      // This ADD fails because there is no quorum, but the new voter has already received the voter
-      // list by then. That must not prevent the second ADD below from succeeding.
+      // This ADD sends the voter list to the new voter, and then fails because there is no quorum.
+      // The second ADD below must succeed, although the new voter already has that list.
       soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).contains(NO_MAJORITY));
       voters.get(1).restart();
       voters.get(2).restart();

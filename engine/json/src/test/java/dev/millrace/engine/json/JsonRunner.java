@@ -14,8 +14,9 @@ final class JsonRunner implements AutoCloseable {
   final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart());
 
   /**
-   * Runs a command. Returns a bulk reply as text, and any other reply as space-separated RESP
-   * without bulk lengths.
+   * Runs a command and returns its reply. A bulk string is returned as plain text. Any other reply
+   * is returned as RESP on one line, without the length prefixes of bulk strings, for example
+   * {@code *2 foo :1}.
    */
   String run(Object... arguments) {
     Object[] encoded =

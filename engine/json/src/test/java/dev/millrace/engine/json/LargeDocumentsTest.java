@@ -15,8 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests that commands on large documents take linear work, as counted by the per-command work
- * limit. Also tests that replication traffic is proportional to the change.
+ * Tests that the cost of a command grows only linearly with the size of the document. The tests do
+ * not measure time: a command that is too expensive exceeds the per-command work limit and fails.
+ *
+ * <p>Also tests that replication traffic is proportional to the size of the change.
  */
 class LargeDocumentsTest {
 

@@ -99,7 +99,8 @@ class LuaStateTest {
       long before = state.usedBytes();
       run(state, "for i = 1, 100 do kept[i] = coroutine.create(function() end) end");
       assertThat(state.usedBytes() - before).isGreaterThan(100L * LuaMemory.STACK_MARGIN_BYTES);
-      // Make the coroutine stacks grow and be reallocated, then free them.
+      // Grow the coroutine stacks so that Lua reallocates them. Then free them, and check that
+      // their memory is released.
       run(
           state,
           "for i = 1, 100 do kept[i] = coroutine.create(function(...) return select('#', ...) end)"

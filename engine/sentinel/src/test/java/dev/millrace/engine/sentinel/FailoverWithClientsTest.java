@@ -150,7 +150,7 @@ class FailoverWithClientsTest {
         : -1;
   }
 
-  /** Waits until each client has another {@code WRITES} confirmed writes. */
+  /** Waits until each client has made {@code WRITES} more writes that WAIT has confirmed. */
   private void awaitWrites() {
     Set<String> known = Set.copyOf(confirmed);
     await()

@@ -228,7 +228,7 @@ class LargeValuesSnapshotTest {
     live.takeStream();
   }
 
-  /** Returns the content of each large value and the key count. */
+  /** Returns the number of keys in the dataset, and the content of each large value. */
   private static Map<String, List<String>> contents(CommandRunner runner) {
     Map<String, List<String>> contents = new TreeMap<>();
     for (Kind kind : Kind.values()) {

@@ -17,10 +17,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A reusable randomized test for a plugin's value type. It interleaves random writes with an
- * incremental snapshot, lazy freeing, and a memory compaction that moves every block. The results
- * must match a second dataset that runs only the writes. The checks enabled by {@link
- * Memory#CHECKED} detect stale addresses and leaks.
+ * A reusable randomized test for a plugin's value type. It sends the same random writes to two
+ * datasets, and requires equal results. On one of them it also runs background work between the
+ * writes: an incremental snapshot, lazy freeing, and a memory compaction that moves every block.
+ *
+ * <p>The checks enabled by {@link Memory#CHECKED} detect stale addresses and leaks.
  */
 public final class ModuleTypeModel implements AutoCloseable {
   /** The keys that the plugin's generated write commands may use. */

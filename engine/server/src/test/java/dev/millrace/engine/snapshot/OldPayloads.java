@@ -38,10 +38,13 @@ final class OldPayloads {
 
   private OldPayloads() {}
 
-  /** Returns serialized values in the RDB encodings of Redis versions before and after 7.0. */
+  /**
+   * Returns serialized values in the RDB encodings that Redis versions older or newer than 7.0
+   * write.
+   */
   static List<byte[]> all() {
     return List.of(
-        // plain encodings: list, set, sorted set with text scores, hash
+        // plain encodings: list, set, sorted set (text scores), hash, sorted set (binary scores)
         hex("01" + "02" + "0161" + "0162"),
         hex("02" + "02" + "0161" + "c001"),
         hex("03" + "03" + "0161" + "03312e35" + "0162" + "fe" + "0163" + "ff"),

@@ -32,8 +32,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("server")
 class RdbReadAheadTest {
   /**
-   * Filler for the test RDBs. It is needed because the read-ahead scanner skips the last few bytes
-   * of an RDB.
+   * Filler that makes a test RDB longer. The read-ahead scanner skips the last few bytes of an RDB,
+   * so the keys that it must find cannot be at the very end.
    */
   private static final String PADDING = "p".repeat(20);
 
@@ -130,8 +130,8 @@ class RdbReadAheadTest {
   void shouldFindEveryKeyThatAStockServerSaves(String peer) throws IOException {
     try (RealRedis redis =
         peer.equals("REDIS_7") ? RealRedis.start() : LaterPeers.valueOf(peer).start()) {
-      // The script uses pcall for newer commands, so a server that lacks one just saves the key
-      // without that feature.
+      // Not every server supports the newer commands. The script calls them with pcall, so that it
+      // ignores the error and still creates every key.
       String script =
           """
           for _, size in ipairs({3, 600}) do

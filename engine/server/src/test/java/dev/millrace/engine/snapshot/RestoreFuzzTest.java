@@ -38,8 +38,9 @@ class RestoreFuzzTest {
   private static final int FREE_BYTES = 256 << 10;
 
   /**
-   * The memory that a restored value may use per byte of payload. LZF data can expand 88-fold, and
-   * the in-memory value is larger still.
+   * The bytes of memory that a restored value may use per byte of payload. The limit is high
+   * because LZF data can expand 88-fold, and a value needs more space in memory than in serialized
+   * form.
    */
   private static final int BYTES_PER_BYTE = 4096;
 

@@ -15,8 +15,9 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * A value type for tests, whose content is generated from a count and a seed. Saving writes {@code
- * count} items of every RDB primitive, and loading verifies them.
+ * A value type for tests. A value consists of a count and a seed. Saving a value writes {@code
+ * count} items of every RDB primitive, which are generated from the seed. Loading a value verifies
+ * those items.
  */
 final class SampleType implements StoredType, ValueLoader {
   static final int RDB_TYPE = 21;

@@ -36,9 +36,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a snapshot that saves large values incrementally while the dataset changes. The changes are
- * random writes, expiry, eviction, lazy freeing and a compaction that moves every memory block. The
- * file must hold the data that commands returned when the snapshot started. Memory checks detect
- * use-after-free and leaks.
+ * random writes, expiry, eviction, lazy freeing and a compaction that moves every memory block.
+ *
+ * <p>The test reads the values just before the snapshot starts, and expects the same values in the
+ * file. Memory checks detect use-after-free and leaks.
  */
 @Timeout(300)
 @Tag("server")
@@ -176,7 +177,7 @@ class SlicedSnapshotModelTest {
     return runner.wire(arguments.toArray());
   }
 
-  /** A dataset with the workload and background tasks that modify it. */
+  /** One test run: a dataset, and the random writes and background tasks that modify it. */
   private final class Run implements AutoCloseable {
     final CommandRunner live;
     private final SplittableRandom random;
@@ -186,8 +187,9 @@ class SlicedSnapshotModelTest {
     /**
      * Creates an empty dataset and its workload.
      *
-     * @param beyondRedis70 must be false if Redis 7.0 will load the snapshot. That server does not
-     *     support hash field expiry, and it uses the real clock instead of the test's clock.
+     * @param beyondRedis70 whether the workload may set TTLs on hash fields. Pass false if Redis
+     *     7.0 will load the snapshot. That server does not support hash field expiry, and it uses
+     *     the real clock instead of the test's clock.
      */
     Run(long seed, boolean beyondRedis70) throws ConfigException {
       assertThat(Memory.CHECKED).isTrue();

@@ -96,8 +96,8 @@ final class SlicedValueCommands {
   }
 
   /**
-   * Returns a random value, usually short. Some are long enough to exceed a list node or to span
-   * several memory pages of a string.
+   * Returns a random value. Most values are short. A few are too large for one list node, and span
+   * several memory pages when they are written into a string.
    */
   private String value() {
     return random.nextInt(10) + "x".repeat(random.nextInt(random.nextInt(12) == 0 ? 12_000 : 30));

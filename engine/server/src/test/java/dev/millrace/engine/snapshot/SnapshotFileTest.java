@@ -154,8 +154,9 @@ class SnapshotFileTest {
     Set<List<Boolean>> stages = new LinkedHashSet<>();
     int keys = 60 * CHUNK / value.length;
     for (int i = 0; i < keys; i++) {
-      // Record the stage only if the number of bytes in flight did not change while we read the
-      // three flags. Until SlowStore blocks it, the snapshot thread can free a chunk at any time.
+      // The snapshot thread can free a chunk at any time, until SlowStore blocks that thread. The
+      // three flags could then contradict each other. So record them only if the number of bytes in
+      // flight is the same before and after we read them.
       long inFlight = channel.inFlightBytes();
       List<Boolean> stage = List.of(!channel.hasRoom(), channel.isCrowded(), channel.isCongested());
       if (inFlight == channel.inFlightBytes()) {
@@ -350,7 +351,10 @@ class SnapshotFileTest {
     }
   }
 
-  /** A store that fails at the given step: 0 is file creation, 1 the tenth write, 2 the fsync. */
+  /**
+   * A store that throws an IOException. {@code step} selects the operation that fails: 0 for
+   * creating the file, 1 for the tenth write, and 2 for the fsync.
+   */
   private record FailingStore(int step) implements SnapshotStore {
     @Override
     public Target create(Path path) throws IOException {

@@ -45,8 +45,9 @@ final class SteppedSnapshot {
   }
 
   /**
-   * Advances one step and returns whether work remains. Waits for channel space first, to keep the
-   * run deterministic.
+   * Advances the snapshot by one step, and returns whether work remains. If the channel to the
+   * snapshot thread is full, this method waits instead of skipping the step. The test therefore
+   * does not depend on the speed of that thread.
    */
   boolean advance() {
     while (!channel.hasRoom()) {

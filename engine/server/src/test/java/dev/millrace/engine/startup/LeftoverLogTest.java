@@ -107,7 +107,8 @@ class LeftoverLogTest {
     rdb(later, id.toString(), 0);
     LeftoverLog.putAside(Environment.SYSTEM, config);
     assertThat(kept()).contains("appendonlydir");
-    // An RDB whose offset is ahead of the AOF must have been saved while the AOF was off.
+    // This RDB has a higher offset than the AOF, so it was saved while the AOF was off. Startup
+    // must therefore prefer the RDB.
     rdb(later, id.toString(), 1);
     LeftoverLog.putAside(Environment.SYSTEM, config);
     assertThat(kept()).doesNotContain("appendonlydir");

@@ -44,7 +44,10 @@ public final class Conversation implements AutoCloseable {
     }
   }
 
-  /** Starts both servers with the same directives, and opens connections. */
+  /**
+   * Starts Millrace and redis-server with the same directives, and opens {@code clients}
+   * connections to each.
+   */
   public Conversation(Path directory, int clients, String... directives) {
     List<String> theirs = new ArrayList<>(List.of("--enable-debug-command", "yes"));
     theirs.addAll(Arrays.asList(directives));
@@ -75,8 +78,8 @@ public final class Conversation implements AutoCloseable {
   }
 
   private static void awaitClients(Peer peer, long before) {
-    // Wait until one client is gone. CLIENT LIST also counts the connection that runs it, so the
-    // list then has as many lines as there were clients before.
+    // Wait until the server has dropped the closed connection. The list then has "before" lines: it
+    // lacks the closed connection, but includes the extra one that runs CLIENT LIST.
     for (int i = 0; i < 10_000; i++) {
       if (peer.client().text("CLIENT", "LIST").split("\n").length <= before) {
         return;
@@ -236,8 +239,8 @@ public final class Conversation implements AutoCloseable {
   }
 
   /**
-   * Waits for the command to run by reading its reply. Inside MULTI, also reads any push messages
-   * that precede the reply.
+   * Reads the reply to a command, which ensures that the command has run. Inside MULTI, also reads
+   * any push messages that precede the reply.
    */
   private static String answer(RespClient client, boolean inMulti) {
     StringBuilder all = new StringBuilder();

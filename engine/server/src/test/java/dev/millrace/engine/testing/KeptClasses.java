@@ -34,8 +34,8 @@ final class KeptClasses {
   private static final Path SERVER_CLASSES = CLASSES.resolve(Path.of("dev", "millrace", "engine"));
 
   /**
-   * Matches the Maven repository paths of test-only jars. They are left off the server's class
-   * path, because a server scans every jar on it.
+   * Matches the Maven repository paths of jars that only tests need. A server scans every jar on
+   * its class path, so we leave these jars out.
    */
   private static final Pattern TEST_ONLY_JARS =
       Pattern.compile(
@@ -57,8 +57,8 @@ final class KeptClasses {
     try {
       Optional<Path> jar = jarOfThisModule();
       boolean packaged = jar.isPresent() || !Files.isDirectory(SERVER_CLASSES);
-      // The AOT cache holds only classes from jars. Use it only if the classes under test come from
-      // this build, because classes that were compiled elsewhere have no jar.
+      // The AOT cache holds only classes from jars. So use the cache only if this build compiled
+      // and packaged the classes under test. Classes that were compiled elsewhere have no jar.
       if (packaged && path.contains(CLASSES.toString())) {
         return aotOptions(ofJars(path, jar), program, main);
       }

@@ -39,7 +39,8 @@ public final class PartialSync implements AutoCloseable {
   }
 
   /**
-   * Requests the stream with this replication ID, starting after its first {@code offset} bytes.
+   * Connects and sends PSYNC, like a replica that has this replication ID and has already received
+   * {@code offset} bytes of the replication stream.
    */
   public static PartialSync ask(int port, String id, long offset) {
     try {

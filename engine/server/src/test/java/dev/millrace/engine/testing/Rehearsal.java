@@ -39,8 +39,8 @@ final class Rehearsal {
   private Rehearsal() {}
 
   /**
-   * Runs commands on the server at this port. Then makes the server replicate to a stock Redis, and
-   * finally from it.
+   * Runs commands on the server at this port. Then exercises replication with a stock Redis: the
+   * server is first the master and then the replica.
    */
   static void of(int port) {
     try (RespClient client = RespClient.connect(port);

@@ -17,9 +17,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * A fake master driven by test scripts. Each connection is served by the next script, which ends
- * when the replica disconnects. A connection is closed if no script is left, or if it only queries
- * the offset ({@code REPLCONF position}).
+ * A fake master whose behaviour the test defines with a queue of scripts. Each new connection takes
+ * the next script, which runs until the replica disconnects. If no script is left, the master
+ * closes the connection.
+ *
+ * <p>A replica may open a second connection just to ask for the master's offset ({@code REPLCONF
+ * position}). The master closes such a connection without using a script.
  *
  * <p>Threads: one acceptor and one per connection. The test's thread adds scripts and reads the
  * received commands.
@@ -74,8 +77,8 @@ public final class ScriptedMaster implements AutoCloseable {
     }
 
     /**
-     * Returns whether the first command is {@code REPLCONF position}, without consuming the
-     * command.
+     * Returns whether the replica opened this connection just to ask for the master's offset
+     * ({@code REPLCONF position}). Peeks at the first command without consuming it.
      */
     private boolean isProbe() throws IOException {
       in.mark(4096);

@@ -107,7 +107,7 @@ public final class SlowLink implements AutoCloseable {
     endsAt = 0;
   }
 
-  /** As {@link #fallSilent}, for the connections that come from this IP address only. */
+  /** Like {@link #fallSilent}, but affects only connections from this IP address. */
   public void fallSilentFor(String source) {
     silentFor = source;
   }

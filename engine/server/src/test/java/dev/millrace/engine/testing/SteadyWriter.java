@@ -79,8 +79,8 @@ public final class SteadyWriter implements AutoCloseable {
   }
 
   /**
-   * Returns the p99 latency of each consecutive time window. Stops once at least {@code windowsMin}
-   * windows are measured and {@code enough} returns true.
+   * Measures latency in consecutive time windows, and returns the p99 of each window. Measures at
+   * least {@code windowsMin} windows, and then continues until {@code enough} returns true.
    */
   public List<Long> percentiles(long windowMillis, int windowsMin, BooleanSupplier enough)
       throws InterruptedException {

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Generates random Redis 8.8 stream commands over few keys and IDs, so that groups, pending entries
- * and trimming interact. The replies do not depend on the clock, except for idle times.
+ * Generates random Redis 8.8 stream commands. The commands use only a few keys and IDs, so that
+ * consumer groups, pending entries and trimming interact. The replies do not depend on the clock,
+ * except for idle times.
  *
  * <p>Owned by: the test's thread.
  */
@@ -49,7 +50,10 @@ public final class StreamLoad {
         });
   }
 
-  /** Returns a random command that may need Redis 8.8. Excludes XNACK and XREADGROUP CLAIM. */
+  /**
+   * Like {@link #common}, but also returns commands that need Redis 8.8. For XNACK and XREADGROUP
+   * CLAIM, see {@link #releasing}.
+   */
   public Object[] later() {
     String key = any(KEYS);
     String references = any(" KEEPREF", " DELREF", " ACKED");

@@ -21,7 +21,8 @@ class FileVersionsTest {
     FileVersions before = FileVersions.of(config.tls, directory);
     assertThat(FileVersions.of(config.tls, directory)).isEqualTo(before);
 
-    // Retry, because the file system's clock may not have advanced yet.
+    // The change is visible only after the file system's clock has advanced, so rewrite the file
+    // until then.
     await()
         .until(() -> {
           Files.setLastModifiedTime(Files.writeString(file, "new"), written);

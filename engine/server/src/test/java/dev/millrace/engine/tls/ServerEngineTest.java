@@ -304,8 +304,8 @@ class ServerEngineTest {
   }
 
   /**
-   * Connects and returns whether the session was resumed, in which case the server presents no
-   * certificate.
+   * Connects and returns whether the TLS session was resumed. We can tell because the server sends
+   * no certificate when it resumes a session.
    */
   private static boolean resumes(Tls tls, CountingClient client) throws SSLException {
     int before = client.certificatesChecked;

@@ -39,8 +39,10 @@ class TrackingBesideRedisTest {
   }
 
   /**
-   * Sends a command to both servers. The argument "ID" is replaced by the CLIENT ID of the client
-   * at index {@code of}.
+   * Sends a command to both servers, after replacing the argument "ID" with a real CLIENT ID.
+   *
+   * @param client the index of the client that sends the command
+   * @param of the index of the client whose ID is inserted
    */
   private void withId(int client, int of, String... words) {
     for (int side = 0; side < 2; side++) {

@@ -122,8 +122,8 @@ class WebPartTest {
     int markBytes = 24;
     await().until(() -> times.toFile().length() >= 2L * markBytes);
     // Truncate the timestamp file to its first record, so that the latest write has no timestamp.
-    // The file also looks like this during a burst of writes, before the end of the burst is
-    // recorded.
+    // This also happens in production: the newest writes of a burst have no timestamp until the
+    // server writes the next record.
     Files.write(times, Arrays.copyOf(Files.readAllBytes(times), markBytes));
     long second = System.currentTimeMillis() / 1000;
 

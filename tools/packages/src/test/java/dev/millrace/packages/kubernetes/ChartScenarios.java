@@ -235,8 +235,8 @@ abstract class ChartScenarios {
   }
 
   /**
-   * Lets a subclass run its own scenarios while a backup is active. This case needs its own tests,
-   * because a pod that starts with an empty volume might then restore from the backup.
+   * Lets a subclass run its own scenarios while a backup is active. A backup changes how pods
+   * recover: a pod that starts with an empty volume might restore from it.
    */
   abstract void whileBackedUp() throws Exception;
 

@@ -28,8 +28,10 @@ final class ContainerRuntime {
   private final Path directory;
 
   /**
-   * A started container. The {@code parent} process exits when the container does, with the same
-   * status.
+   * A started container.
+   *
+   * @param parent the process that launched the container. It exits when the container exits, and
+   *     with the same status.
    */
   record Started(Process parent, String stopSignal) {
     void terminate() {

@@ -27,7 +27,12 @@ final class HttpProbe {
   private int failures;
   private Result result = Result.UNKNOWN;
 
-  /** Pass a null {@code probe} if none is configured. Polling then always succeeds. */
+  /**
+   * Creates the probe of a container.
+   *
+   * @param probe the probe's settings, or null if the container has none. In that case {@link
+   *     #poll} always succeeds.
+   */
   HttpProbe(@Nullable Probe probe, Container container, String address) {
     this.probe = probe;
     this.container = container;
@@ -37,7 +42,10 @@ final class HttpProbe {
             .plusSeconds(probe == null ? 0 : requireNonNullElse(probe.getInitialDelaySeconds(), 0));
   }
 
-  /** Sends a request if one is due, and returns the result after applying the failure threshold. */
+  /**
+   * Sends a request if one is due, and returns the probe's current state. The state becomes FAILURE
+   * only after {@code failureThreshold} consecutive requests have failed.
+   */
   Result poll() {
     if (probe == null) {
       return Result.SUCCESS;

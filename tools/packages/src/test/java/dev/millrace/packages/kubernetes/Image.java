@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 
 /** The root file system and runtime configuration of a container image. */
 record Image(Path root, List<String> variables, String workingDirectory, String stopSignal) {
-  /** Uses the host's file system in place of the official HAProxy image. */
+  /**
+   * A stand-in for the official HAProxy image. It uses the host's file system, and thus the HAProxy
+   * installed on the host.
+   */
   static final Image HAPROXY =
       new Image(Path.of("/"), List.of("PATH=/usr/sbin:/usr/bin:/sbin:/bin"), "/", "USR1");
 

@@ -8,9 +8,9 @@ import java.util.Queue;
 /**
  * The state shared by all pods on the cluster's only node.
  *
- * @param images the available images, by the reference used in pod specs
- * @param incidents container exits and kills that no test requested
- * @param pods the parent of the pods' directories
+ * @param images the available container images, keyed by the image name that pod specs use
+ * @param incidents descriptions of containers that exited or were killed unexpectedly
+ * @param pods the directory that holds one subdirectory per pod
  */
 record Node(
     KubernetesClient client,

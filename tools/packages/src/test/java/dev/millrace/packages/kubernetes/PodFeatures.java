@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Checks a pod against the allow-list in the {@code pod-features} resource, so that no field is
- * silently ignored.
+ * Checks that a pod uses only the fields that the fake kubelet implements, because the kubelet
+ * would silently ignore any other field. The {@code pod-features} resource lists the allowed
+ * fields.
  */
 final class PodFeatures {
   private PodFeatures() {}

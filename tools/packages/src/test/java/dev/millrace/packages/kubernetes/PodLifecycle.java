@@ -139,8 +139,8 @@ final class PodLifecycle {
     try {
       volumes.update();
     } catch (ApiObjects.Missing _) {
-      // A Secret or ConfigMap is missing, which needs no handling at this point. Running containers
-      // keep their old files. A container that is starting reports the error itself.
+      // A Secret or ConfigMap is missing. We can ignore that: running containers keep their old
+      // files, and a starting container reports the error itself.
     }
     List<ContainerLifecycle> next =
         initContainers.stream().filter(init -> !init.hasSucceeded()).limit(1).toList();
@@ -206,8 +206,8 @@ final class PodLifecycle {
   }
 
   /**
-   * Builds a pod condition. The transition time changes only with the status, because {@code
-   * minReadySeconds} relies on that time.
+   * Builds a pod condition. If the condition's status is unchanged, keeps the previous transition
+   * time, because Kubernetes measures {@code minReadySeconds} from that time.
    */
   private PodCondition condition(String type, boolean holds) {
     PodCondition now =

@@ -18,7 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The directories behind one pod's volumes. Owned by: the pod's thread. */
+/** The host directories that store the volumes of one pod. Owned by: the pod's thread. */
 final class PodVolumes {
   private final Pod pod;
   private final ApiObjects objects;

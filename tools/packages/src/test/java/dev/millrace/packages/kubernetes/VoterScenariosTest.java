@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
  */
 class VoterScenariosTest extends ChartScenarios {
   VoterScenariosTest() {
-    // Six JVMs starting together on a small machine can stall the leader beyond the default timeout
-    // of 1 s.
+    // Raise consensus-timeout from its default of 1 s. When six JVMs start together on a small
+    // machine, the leader can stall for longer than that.
     super(Map.of("mode", "voters", "nodes.config", "consensus-timeout 3000"));
   }
 
@@ -36,7 +36,8 @@ class VoterScenariosTest extends ChartScenarios {
       for (Pod voter : release.pods("voter")) {
         loseVolume(voter);
       }
-      // A successful failover shows that the voters still have the group's state.
+      // Force a failover. It can succeed only if the voters still have the state of the consensus
+      // group.
       inject(PodLifecycle.Fault.LOSS, List.of(leader()));
     });
   }
@@ -106,8 +107,9 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   /**
-   * Deletes the volume of node 0, which is the node that restores the backup if it starts with an
-   * empty volume. The other nodes are still running, so node 0 must sync from the leader instead.
+   * Deletes the volume of node 0. That node normally restores the backup when it starts with an
+   * empty volume. In this scenario the other nodes are still running, so it must sync from the
+   * leader instead.
    */
   @Override
   void whileBackedUp() throws Exception {

@@ -41,8 +41,8 @@ class ReshardingUnderWritesTest {
   private static final int SHARD_SLOTS = 3277;
 
   /**
-   * How many slots per shard hold keys. These are the shard's lowest slots, which redis-cli moves
-   * first.
+   * The number of slots in each shard that contain keys. The test uses the lowest slots of each
+   * shard, because redis-cli moves those first.
    */
   private static final int USED_SLOTS = 16;
 

@@ -89,7 +89,8 @@ class RestartsTest {
                     "--enable-debug-command",
                     "local"));
     try (TwoMasters cluster = new TwoMasters(starter, starter)) {
-      // If the replica has no AOF, it needs a full sync after the restart below.
+      // Test the replica with and without an AOF. Without one, it needs a full sync after the
+      // restart below.
       LiveServer replica =
           (LiveServer)
               cluster.replica(

@@ -25,7 +25,10 @@ final class Side implements AutoCloseable {
   private final Request request = new Request();
   private final RequestBuffer portion = new RequestBuffer();
 
-  /** The size of the largest batch received, in arguments and in bytes. */
+  /**
+   * The highest argument count and the highest byte count of any command batch that this dataset
+   * has received.
+   */
   int argumentsMost;
 
   int bytesMost;
@@ -74,7 +77,7 @@ final class Side implements AutoCloseable {
     return bytes.toByteArray();
   }
 
-  /** Returns a writer whose batches are applied to this dataset. */
+  /** Returns a writer that collects commands in batches, and runs each batch on this dataset. */
   CommandWriter writer() {
     return new CommandWriter(lookup(), portion, this::take);
   }

@@ -38,7 +38,8 @@ class SlotMoveFailuresTest {
   @Test
   void shouldCopyAgainWhenTheTargetIsFlushed() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
-      // A dead replica blocks the slot handoff until CLUSTER FORGET removes it.
+      // Give the target a replica and kill it. The migration then cannot finish until CLUSTER
+      // FORGET removes that replica, which gives us time to run FLUSHALL.
       ProcessPeer replica = cluster.replica(cluster.second, LiveServer::startLean);
       String replicaId = replica.client().text("CLUSTER", "MYID");
       await()

@@ -24,8 +24,8 @@ final class TwoMasters implements AutoCloseable {
   private final List<ProcessPeer> all = new ArrayList<>();
 
   /**
-   * Starts both masters. Each function must start a server with the command-line arguments that it
-   * receives.
+   * Starts both masters. {@code first} and {@code second} are functions that take command-line
+   * arguments and start a server with them.
    */
   TwoMasters(Function<String[], ProcessPeer> first, Function<String[], ProcessPeer> second) {
     this.first = start(first);

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests a two-master cluster as seen by clients and operators. The keys {@code b} and {@code {b}…}
- * are in slot 3300.
+ * Tests a two-master cluster as seen by clients and operators. The tests use {@code b} as a key and
+ * as a hash tag, which maps to slot 3300.
  */
 @Timeout(180)
 @Tag("server")

@@ -40,7 +40,11 @@ final class Values {
     }
   }
 
-  /** Returns the keys whose digest differs from {@code before}. */
+  /**
+   * Returns the keys that have changed.
+   *
+   * @param before an earlier result of {@link #digests}
+   */
   static Map<String, String> changed(TwoMasters cluster, Map<String, String> before) {
     Map<String, String> now = digests(cluster);
     now.entrySet().removeAll(before.entrySet());

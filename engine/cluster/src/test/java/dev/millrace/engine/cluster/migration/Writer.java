@@ -27,7 +27,10 @@ final class Writer {
   private volatile boolean done;
   private volatile @Nullable RuntimeException failure;
 
-  /** Starts writing to the first port, and switches ports on MOVED. */
+  /**
+   * Starts writing to the server at the first port. After each MOVED reply, the writer tries the
+   * next port.
+   */
   Writer(String name, int... ports) {
     this.name = name;
     this.ports = ports;

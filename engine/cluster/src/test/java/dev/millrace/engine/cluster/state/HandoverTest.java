@@ -21,7 +21,10 @@ class HandoverTest {
     return master;
   }
 
-  /** Simulates the master replying immediately that writes are paused at {@code offset}. */
+  /**
+   * Simulates an immediate reply from the master, which says that it has paused writes at {@code
+   * offset}.
+   */
   private void masterPausedAt(long offset) {
     handover.masterStands(offset, member.world.now());
   }

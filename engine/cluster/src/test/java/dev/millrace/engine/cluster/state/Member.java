@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Fixture with the cluster components of one node. Its peers are passive, and nodes are named by a
- * single letter.
+ * A test fixture that wires up the cluster components of one node. The other nodes run no code: the
+ * test supplies their messages. Tests refer to each node by a single letter.
  */
 final class Member implements Settings {
   static final long TIMEOUT_MILLIS = 1_000;

@@ -144,7 +144,8 @@ class PacketCodecTest {
   }
 
   /**
-   * A corrupt packet is either decoded or ignored, and never decodes to more data than it contains.
+   * The decoder may accept or ignore a corrupt packet, but must not throw. If it accepts the
+   * packet, re-encoding the result must not produce more bytes than the input had.
    */
   @ParameterizedTest
   @MethodSource("recorded")

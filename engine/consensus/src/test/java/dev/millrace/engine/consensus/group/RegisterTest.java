@@ -85,8 +85,9 @@ class RegisterTest {
   }
 
   /**
-   * A delayed proposal must not add node B to the in-sync replicas. The leader has removed B in the
-   * meantime, and no longer waits for B's ACKs.
+   * The leader proposes to add node B to the in-sync replicas, but the proposal is delayed.
+   * Meanwhile the leader removes B, and stops waiting for B's ACKs. The voters must reject the late
+   * proposal, because B may now lack committed writes.
    */
   @Test
   void shouldRejectAProposalWithAStaleVersion() {

@@ -84,7 +84,8 @@ class InSyncTest {
   }
 
   /**
-   * After a lease expires, another node may have become the leader, so local reads may be stale.
+   * Once a follower's lease has expired, another node may have become the leader. Even reads on
+   * this node could then be stale, so the node must treat nothing as committed.
    */
   @Test
   void shouldCommitNothingAfterALeaseExpires() {
@@ -95,8 +96,8 @@ class InSyncTest {
     host.pass(1);
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
 
-    // Requesting a new ACK is not enough to renew the lease, although the follower sent an ACK
-    // earlier. The follower must reply to this request.
+    // The lease is renewed only when the follower replies to this new ACK request. The follower's
+    // earlier ACK does not count.
     requestAck();
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
     acknowledge(host.end);

@@ -13,7 +13,7 @@ final class LeaderChanges {
     world.think(20);
   }
 
-  /** Returns the leader for argument 0, and its followers for 1 and 2. */
+  /** Returns a node by its current role: 0 selects the leader, and 1 and 2 select the followers. */
   private SimulatedNode node(int afterLeader) {
     return world.nodes().get((world.leader() + afterLeader) % Simulation.NODES);
   }
@@ -46,9 +46,10 @@ final class LeaderChanges {
   }
 
   /**
-   * Checks that the leader keeps a slow follower in the in-sync replicas as long as {@code
-   * min-replicas-to-write} requires it. The scenario then lowers that setting, so the slow follower
-   * is removed. When the fast follower dies, the slow one must rejoin to restore a majority.
+   * Checks that a slow follower counts as an in-sync replica whenever it is needed. At first,
+   * {@code min-replicas-to-write} requires both followers, so the leader must keep the slow one.
+   * Then the setting is lowered, and the leader must remove the slow one. Finally the fast follower
+   * dies, and the slow one must rejoin to restore a majority.
    */
   Simulation needSlowFollower() {
     world.voters.isReliable = true;
@@ -127,9 +128,9 @@ final class LeaderChanges {
   }
 
   /**
-   * Restarts the leader with older data. Both followers are now ahead of it, at the same offset,
-   * but they have priority 0 and would normally not be elected. One of the three nodes must still
-   * become the leader.
+   * Restarts the leader with older data, so that both followers are ahead of it and at the same
+   * offset. Normally no node could now be elected, because the followers have {@code
+   * replica-priority 0}. The group must elect a leader anyway.
    */
   Simulation restartBehindUnelectableNodes() {
     world.voters.isReliable = true;
@@ -168,8 +169,8 @@ final class LeaderChanges {
   }
 
   /**
-   * Runs reads on a partitioned follower, and then on a follower whose uncommitted writes are lost
-   * in a failover.
+   * Tests follower reads in two cases. First, the follower is partitioned. Second, the follower has
+   * uncommitted writes, which a failover then discards.
    */
   Simulation readOnFollowers() {
     world.followerReads = true;
@@ -182,8 +183,8 @@ final class LeaderChanges {
       world.pass(1_500);
       world.part(List.of());
       world.pass(1_500);
-      // Partition the third node so that it misses writes, then kill the other two so that it
-      // becomes the leader.
+      // Partition the other follower, so that it misses some writes. Then kill the leader and the
+      // follower that serves the reads. The node that lacks those writes becomes the leader.
       SimulatedNode leader = node(0);
       reader = node(1);
       world.part(List.of(world.nodes().indexOf(node(2))));
@@ -203,8 +204,8 @@ final class LeaderChanges {
   }
 
   /**
-   * Runs reads on a follower whose replication stream is stuck. The follower can still reach the
-   * leader, but not the voters.
+   * Sends reads to a follower that no longer receives the replication stream. The follower can
+   * still exchange other messages with the leader, but cannot reach the voters.
    */
   Simulation readOnDismissedFollower() {
     world.followerReads = true;

@@ -69,7 +69,8 @@ public final class Linearizability {
     Event at = head.after;
     while (head.after != null) {
       if (at == null || at.isEnd) {
-        // Reached the response of an operation that could not be linearized: backtrack.
+        // An operation must take effect before its response, but this one has no place in the order
+        // chosen so far. Backtrack by undoing the last choice.
         if (steps.isEmpty()) {
           return false;
         }

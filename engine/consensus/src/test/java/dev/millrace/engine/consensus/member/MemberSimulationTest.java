@@ -14,8 +14,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class MemberSimulationTest {
   /**
-   * The total number of simulations, which is split between the fast test and the long test. The
-   * default injects about 1,000 failures in all. Override with {@code -Dconsensus.simulations=…}.
+   * The total number of simulation runs. The fast test does the first quarter, and the long test
+   * does the rest. The default injects about 1,000 failures in all. Override with {@code
+   * -Dconsensus.simulations=…}.
    */
   private static final int SIMULATIONS = Integer.getInteger("consensus.simulations", 170);
 

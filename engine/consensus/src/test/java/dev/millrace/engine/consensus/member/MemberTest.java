@@ -102,7 +102,10 @@ class MemberTest {
     propose(new Proposal.Stand("g", "id", group().epoch(), node, offset));
   }
 
-  /** Creates a member that restarted at offset {@code end} while its leader is down. */
+  /**
+   * Creates the node under test as if it had just restarted, with data up to offset {@code end}.
+   * Its leader is down.
+   */
   private Member restarted(long end) {
     host.end = end;
     host.durable = end;
@@ -402,8 +405,9 @@ class MemberTest {
   }
 
   /**
-   * A lagging voter still reports the previous leader. If the node followed that leader, it could
-   * discard writes that it has already acknowledged, either to clients or to a newer leader.
+   * A lagging voter still reports the previous leader, and the restarted node must not follow that
+   * leader. Otherwise the node could discard writes that it has already acknowledged, either to
+   * clients or to a newer leader.
    */
   @Test
   void shouldNotFollowAStaleLeaderAfterARestart() {

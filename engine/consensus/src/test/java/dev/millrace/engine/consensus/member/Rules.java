@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * The rules of {@link Member} that a simulation can disable. Each rule has a scenario that must
  * fail when the rule is disabled.
  *
- * <p>Two fallbacks would mask many of those failures, so they are disabled together with the rule
- * under test. First, the voters record the commit offset and elect no node that is behind it.
- * Second, a restarted node waits for the other nodes to report their offsets before it leads.
+ * <p>The protocol also has two fallbacks. First, the voters record the commit offset, and refuse to
+ * elect a node with a lower offset. Second, a restarted node waits for the other nodes to report
+ * their offsets before it becomes the leader. These fallbacks would let many scenarios pass anyway,
+ * so the simulation disables them together with the rule under test.
  */
 enum Rules {
   /** All rules are enabled. */
@@ -162,10 +163,10 @@ enum Rules {
 
       @Override
       long confirmed(Follower follower) {
-        // These cases count a write as confirmed before the follower has fsynced it. The last two
-        // disable a check on followers that join the in-sync replicas. If they still required the
-        // fsync, a follower with a slow disk could never join, and the scenario would pass even
-        // without that check.
+        // In these three cases, the leader does not wait for the follower's fsync. In the first
+        // case, that is the injected bug. The other two inject a different bug, which lets a
+        // follower join the in-sync replicas too early. That bug shows only if a follower with a
+        // slow disk can join, and waiting for its fsync would prevent that.
         return switch (Rules.this) {
           case A_LEASE_NEEDS_AN_FSYNC,
               WAITED_FOR_BEFORE_IT_IS_A_MEMBER,

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * uses the production code for the reply gate and for sending and tracking ACKs.
  */
 final class SimulatedNode extends SimulatedProcess implements PlainHost {
-  /** Used while the node is down. It commits nothing, so clients get no replies. */
+  /** The commit offset while the node is down: nothing commits, so clients get no replies. */
   private static final CommitOffset.Source DOWN =
       new CommitOffset.Source() {
         @Override
@@ -111,7 +111,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     member = null;
     endIncarnation();
     log = new ArrayList<>(log.subList(0, forced));
-    // Replies that await a commit are dropped, so their clients time out.
+    // Drop the replies that are waiting for a commit. Their clients will time out.
     replies = new GatedReplies(DOWN);
     attached.forEach(one -> one.closed = true);
     attached.clear();
@@ -190,7 +190,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     time.afterNanos(nanos - 1, () -> busy.peers().wasBusy(nanos));
   }
 
-  /** Stalls fsyncs for {@code nanos}. {@code isKnown} sets whether the server detects the stall. */
+  /** Stalls fsyncs for {@code nanos}. The server notices only if {@code isKnown} is true. */
   void slowDisk(long nanos, boolean isKnown) {
     slowDiskUntil = time.nanos() + nanos;
     knowsOfDisk = isKnown;

@@ -65,7 +65,11 @@ abstract class SimulatedProcess {
         });
   }
 
-  /** Wraps work so that it is dropped after a crash and deferred during a pause. */
+  /**
+   * Wraps a callback so that it follows the state of this process. If the process has crashed in
+   * the meantime, the callback does not run. If the process is paused, the callback runs after the
+   * pause.
+   */
   final <T> Consumer<@Nullable T> inThisIncarnation(Consumer<@Nullable T> work) {
     long alive = incarnations;
     return new Consumer<>() {

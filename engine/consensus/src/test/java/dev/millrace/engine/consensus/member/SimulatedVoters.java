@@ -10,8 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Models the voters as one consistent state machine behind a network that drops and delays
- * messages. Reads that skip consensus may be stale.
+ * Models the voters as one consistent state machine, behind a network that drops and delays
+ * messages. Proposals always see the current state. Queries do not go through Raft, so they may
+ * return an older state.
  */
 final class SimulatedVoters {
   private static final long MILLI = 1_000_000;

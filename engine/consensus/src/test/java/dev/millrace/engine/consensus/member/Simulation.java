@@ -31,8 +31,8 @@ final class Simulation {
   int copiesWanted;
 
   /**
-   * The index of a node to which clients send only reads, or -1 for none. Clients avoid writing to
-   * that node because a write that is waiting for its commit could hide a stale read.
+   * The index of a node to which clients send only reads, or -1 for none. Scenarios use this to
+   * expose stale reads. A write to the node would wait for its commit, and could thereby hide them.
    */
   int onlyReadAt = -1;
 
@@ -137,9 +137,9 @@ final class Simulation {
   }
 
   /**
-   * Advances time until there is a leader, for at most 10 s. A restarted node waits longer than
-   * that for unreachable in-sync replicas, so an election that depends on that timeout comes too
-   * late.
+   * Advances time until there is a leader, for at most 10 s. A restarted node waits longer than 10
+   * s for unreachable in-sync replicas. So if the election needs that wait to time out, this method
+   * returns without a leader.
    */
   void awaitLeader() {
     for (int i = 0; i < 10 && nodes.stream().noneMatch(SimulatedNode::leads); i++) {
@@ -275,7 +275,10 @@ final class Simulation {
     notes.add(TimeUnit.NANOSECONDS.toMillis(time.nanos()) + " " + text);
   }
 
-  /** Runs a client loop: sends a command, then schedules the next for the same or another node. */
+  /**
+   * Simulates one client. Sends a random command to the given node. When the command ends,
+   * schedules the next one, which may go to another node.
+   */
   private void ask(int target) {
     written++;
     String value = random.nextInt(5) < 2 && target != onlyReadAt ? "v" + written : null;
@@ -317,7 +320,7 @@ final class Simulation {
     time.afterNanos(random.nextLong(millis * MILLI) + MILLI, () -> ask(target));
   }
 
-  /** Records the outcome of one request, including a timeout. */
+  /** Records the outcome of one request. If no reply arrives in time, the outcome is unknown. */
   private final class OneAnswer implements SimulatedNode.Answered {
     private final String key;
     private final @Nullable String value;
@@ -333,7 +336,10 @@ final class Simulation {
       time.afterNanos(2_000 * MILLI, () -> told(false, null));
     }
 
-    /** A rejected command had no effect, so it is left out of the history. */
+    /**
+     * Called when the node rejects the command. The command had no effect, so it is left out of the
+     * history.
+     */
     void refused() {
       if (!over) {
         over = true;
@@ -362,14 +368,14 @@ final class Simulation {
     }
   }
 
-  /** Whether the history is linearizable, and every requirement was met. */
+  /** Returns whether the client history is linearizable and every {@link #require} check passed. */
   boolean isCorrect() {
     return violations == 0 && history.values().stream().allMatch(Linearizability::holds);
   }
 
   /**
-   * Returns true if the group serves clients again after the faults end, or if recovery is
-   * impossible. Recovery is impossible if no in-sync node still has its disk. For example, the
+   * Returns whether the group serves clients again after the faults end. Also returns true if all
+   * in-sync nodes have lost their disks, because no group can recover from that. For example, the
    * leader may lose its disk just as it removes its last in-sync replica.
    */
   boolean servesIfItCan() {

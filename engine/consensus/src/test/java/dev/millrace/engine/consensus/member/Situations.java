@@ -15,7 +15,7 @@ final class Situations {
     world.think(20);
   }
 
-  /** Returns the leader for argument 0, and its followers for 1 and 2. */
+  /** Returns a node by its current role: 0 selects the leader, and 1 and 2 select the followers. */
   private SimulatedNode node(int afterLeader) {
     return world.nodes().get((world.leader() + afterLeader) % NODES);
   }
@@ -50,8 +50,8 @@ final class Situations {
   }
 
   /**
-   * Partitions one node, and kills the leader and then its successor. The partition then heals, and
-   * the remaining node becomes the leader.
+   * Partitions one follower and kills the leader. When the other follower has become the leader,
+   * kills that node too. The partition then heals, and the only surviving node becomes the leader.
    */
   Simulation loseLeadersInPairs() {
     world.think(8);
@@ -78,7 +78,10 @@ final class Situations {
     return world;
   }
 
-  /** A node with a slow disk rejoins just before a power cut, and is the first to restart. */
+  /**
+   * A follower with a slow disk rejoins the group. Shortly afterwards all nodes lose power, and
+   * that follower is the first to restart.
+   */
   Simulation cutPower() {
     world.begin();
     for (int i = 0; i < 3; i++) {
@@ -220,8 +223,9 @@ final class Situations {
 
   private SimulatedNode startAloneOnRecentSnapshot() {
     world.begin();
-    // Wait until at least two nodes are in sync. One node will be restored from a very recent
-    // snapshot, and only another in-sync node can reveal that the snapshot lacks writes.
+    // Wait until at least two nodes are in sync. Below, we restore one node from a very recent
+    // snapshot. The group can detect the missing writes only by comparing that node with another
+    // in-sync node.
     for (int i = 0; i < 100 && world.nodes().stream().filter(world::isMember).count() < 2; i++) {
       world.pass(100);
     }
@@ -248,7 +252,8 @@ final class Situations {
   }
 
   /**
-   * Kills both followers while writes wait for their ACKs, with {@code min-replicas-to-write 1}.
+   * Sets {@code min-replicas-to-write 1}, and kills both followers while the leader is waiting for
+   * them to acknowledge writes.
    */
   Simulation loseFollowers() {
     world.copiesWanted = 1;
@@ -275,7 +280,7 @@ final class Situations {
     return recover();
   }
 
-  /** One node's fsync hangs, and the server reports no error. */
+  /** Makes fsync hang on one node, without any error. The group must still serve clients. */
   Simulation stallDisk(int afterLeader) {
     world.begin();
     node(afterLeader).slowDisk(60_000 * SimulatedNode.MILLI, false);

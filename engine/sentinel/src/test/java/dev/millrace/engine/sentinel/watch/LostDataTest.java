@@ -51,8 +51,10 @@ class LostDataTest {
   }
 
   /**
-   * Stops the master to trigger a failover. Then restarts it with a new replication ID, one key and
-   * the given INFO fields. Returns whether Sentinel turns the restarted server into a replica.
+   * Stops the master to trigger a failover, and restarts it later with a new replication ID and a
+   * single key. Returns whether Sentinel turns the restarted server into a replica.
+   *
+   * @param fields extra INFO fields that the restarted server reports
    */
   private boolean rejoinsAfterAFailover(long millisLater, String fields) {
     emptied.stop();

@@ -33,7 +33,12 @@ final class CountingWriters {
   private final List<BitSet> safe = Stream.generate(BitSet::new).limit(COUNTERS).toList();
   private final List<Increment> pending = new ArrayList<>();
 
-  /** {@code ignorePause} injects a bug: writes proceed during a slot handoff. */
+  /**
+   * Creates the clients.
+   *
+   * @param ignorePause if true, injects a bug: nodes accept writes to a slot even while it is
+   *     paused for a handoff
+   */
   CountingWriters(Network network, boolean ignorePause) {
     this.network = network;
     this.ignorePause = ignorePause;
@@ -48,7 +53,8 @@ final class CountingWriters {
   }
 
   /**
-   * Tries a write on every node, like clients with stale slot maps, and then reschedules itself.
+   * Tries to increment a random counter, and schedules the next call. The write goes to every node
+   * that believes it serves the slot, because clients with stale slot maps could reach any of them.
    */
   void write() {
     int counter = network.random.nextInt(COUNTERS);
@@ -104,8 +110,8 @@ final class CountingWriters {
   }
 
   /**
-   * Advances time by {@code millis}, and fails unless every counter gets a fully replicated
-   * increment meanwhile.
+   * Advances time by {@code millis}. During that time, every counter must get at least one
+   * increment that reaches all replicas.
    */
   void requireProgress(long millis) {
     int[] before = safe.stream().mapToInt(BitSet::length).toArray();

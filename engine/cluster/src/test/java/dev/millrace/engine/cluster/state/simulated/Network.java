@@ -13,8 +13,8 @@ final class Network extends SimulatedNetwork {
   final List<SimulatedNode> nodes = new ArrayList<>();
 
   /**
-   * Whether a node's volume has been restored from a backup. From then on, replicas check whether
-   * their master has lost data.
+   * Set once the volume of any node has been restored from a backup. While this flag is set,
+   * replicas check whether their master has lost data.
    */
   boolean hasRestoredVolumes;
 

@@ -77,14 +77,17 @@ final class Promises {
     this.writes = writes;
   }
 
-  /** Forgets the node's role, which a restart reloads from nodes.conf. */
+  /**
+   * Called when a node starts. Forgets which master the node followed, because the node now takes
+   * its role from nodes.conf.
+   */
   void started(SimulatedNode who) {
     followed.remove(who);
   }
 
   /**
-   * Records that a node was restored from a backup. Such a node has old epochs, and may resume a
-   * former role without an election.
+   * Relaxes the checks for a node that was restored from a backup. Its epochs may go backwards, and
+   * it may resume a former role without an election.
    */
   void restored(SimulatedNode who) {
     kept.remove(who);
@@ -168,8 +171,8 @@ final class Promises {
         masters.size());
     SimulatedNode other = elected.putIfAbsent(new Election(epoch, masters), who);
     Broken.unless(other == null, "%s and %s are elected in epoch %d", other, who, epoch);
-    // As a master, the node may vote from now on, but not in the epoch in which it was elected.
-    // Record a vote for itself, so that any other vote in this epoch counts as a double vote.
+    // The new master must not vote in the epoch in which it was elected. To check this, pretend
+    // that it voted for itself. Any real vote in this epoch is then reported as a double vote.
     votes.put(new Ballot(who, epoch), who);
   }
 

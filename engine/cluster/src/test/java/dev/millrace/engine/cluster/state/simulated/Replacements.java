@@ -27,8 +27,8 @@ final class Replacements {
   private final ObjLongConsumer<List<SimulatedNode>> agreement;
 
   /**
-   * How long to wait for recovery. Covers failure detection, two elections, and clearing the FAIL
-   * flag.
+   * How long to wait for the cluster to recover. This is enough time to detect a failure, hold two
+   * elections and clear the FAIL flag.
    */
   private final long patienceMillis;
 
@@ -129,8 +129,9 @@ final class Replacements {
   }
 
   /**
-   * Restores a shard from snapshots taken before a failover. The former master stays down, although
-   * it may have the newest data.
+   * Restores all nodes of a shard from snapshots taken before a failover. The former master stays
+   * down, although it may have the newest data. The cluster must then ask the operator for a
+   * CLUSTER FAILOVER TAKEOVER.
    */
   void restoreShardWithoutItsFormerMaster() {
     List<SimulatedNode> shard = shard();
@@ -160,8 +161,9 @@ final class Replacements {
   }
 
   /**
-   * Restores a master from a snapshot while its replicas are down. Before the replicas start, new
-   * writes take the master past its old offset.
+   * Restores a master from a snapshot while its replicas are down. The master accepts new writes
+   * until its offset is higher than before the restore, and only then do the replicas start. Master
+   * and replicas have now diverged, and both must keep their writes.
    */
   void restoreMasterBeforeItsReplicas() {
     List<SimulatedNode> shard = shard();
@@ -226,8 +228,9 @@ final class Replacements {
   }
 
   /**
-   * Restores a master from a snapshot taken when it was still a replica. The node that it followed
-   * back then has since moved to another shard.
+   * Restores a master from a snapshot in which it was still a replica. The node therefore restarts
+   * as a replica of its former master, which has since moved to another shard. The restored node
+   * must keep its data instead of following that master.
    */
   void restoreAfterTheFormerMasterHasLeft() {
     List<SimulatedNode> shard = shard();
@@ -268,8 +271,8 @@ final class Replacements {
 
   /**
    * Two masters bump their config epochs to the same value. One of them is killed before it notices
-   * the collision, and its replica takes over. The killed master then restarts, which must not undo
-   * the new master's writes.
+   * the collision, and its replica is promoted. When the killed master restarts, the writes of the
+   * promoted replica must survive.
    */
   void returnIntoAnEpochCollision() {
     List<SimulatedNode> shard = shard();
@@ -320,7 +323,7 @@ final class Replacements {
 
   // Removed nodes
 
-  /** A node is removed, and added again while its ID is banned. */
+  /** Removes a node, and adds it again while CLUSTER FORGET still bans its ID. */
   void addRemovedNode() {
     SimulatedNode replica = shard().getLast();
     user.deleteNode(replica);
@@ -343,7 +346,8 @@ final class Replacements {
   }
 
   /**
-   * Returns the nodes of one shard, master first. Waits for them to sync and persist their state.
+   * Lets all nodes sync and persist their state. Then returns the nodes of one shard, with the
+   * master first.
    */
   private List<SimulatedNode> shard() {
     timeline.pass(8_000);

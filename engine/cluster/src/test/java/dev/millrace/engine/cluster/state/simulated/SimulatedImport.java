@@ -9,11 +9,12 @@ import java.util.function.Consumer;
 
 /**
  * Simulates one slot import, and sends its requests in the same order as the real server. The
- * slot's only data is a counter. The source sends that counter to the target when it pauses writes.
+ * slot's only data is a counter. The source pauses writes, and then sends that counter to the
+ * target.
  *
- * <p>This class deliberately has no safety checks. It tries to claim the slot even before the
- * epochs are reserved, and before the target's replicas have the data. {@link Handoffs} must refuse
- * those claims.
+ * <p>This class deliberately claims the slot too early, to test that {@link Handoffs} refuses such
+ * claims. It waits neither until the epochs for the handoff are reserved, nor until the target's
+ * replicas have the data.
  */
 final class SimulatedImport {
   private static final int RESENT_AFTER_MILLIS = 200;
@@ -24,15 +25,18 @@ final class SimulatedImport {
     /** The importer does not tell the source which epoch it will use to claim the slot. */
     NO_FENCE,
     /**
-     * The importer does not wait for its replicas: it reports that the imported data ends at offset
-     * 0.
+     * The importer does not wait until its replicas have the imported data. It passes 0 as the
+     * offset that they must reach.
      */
     NO_WAIT_FOR_REPLICAS,
     /** Writes to the slot are not paused while its ownership is transferred. */
     NO_PAUSE
   }
 
-  /** One run of a node's process, from start to exit. Its connections close when it ends. */
+  /**
+   * One run of a node's process, from start to exit. The node's connections do not survive into the
+   * next run.
+   */
   private record Incarnation(SimulatedNode node, Cluster cluster) {
     boolean lasts() {
       return node.runs() && node.cluster() == cluster;

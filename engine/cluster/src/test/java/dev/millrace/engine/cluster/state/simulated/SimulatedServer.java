@@ -29,7 +29,8 @@ final class SimulatedServer implements Host {
   /**
    * The server's data.
    *
-   * @param dataset identifies the contents of the dataset by the ID of the last write applied to it
+   * @param dataset the ID of the last write applied, which stands for the whole contents of the
+   *     dataset
    * @param slots the slots that have keys; immutable
    * @param counters the counters that {@link CountingWriters} increments, by slot; immutable
    */
@@ -54,7 +55,8 @@ final class SimulatedServer implements Host {
   private boolean holdsWrites;
 
   /**
-   * The ID of the last write accepted as a master. Reset to 0 by the first sync from a new master.
+   * The ID of the last write that this server had when it was demoted. The first sync from the new
+   * master checks whether that write was lost, and resets this field to 0.
    */
   private int ownWrite;
 
@@ -141,7 +143,11 @@ final class SimulatedServer implements Host {
     node.after(1 + network.random.nextInt(WRITE_MILLIS), this::takeWrites);
   }
 
-  /** Applies a write to the slot. {@code keys} says whether the slot has keys afterwards. */
+  /**
+   * Applies a write to the slot.
+   *
+   * @param keys whether the slot contains any keys after the write
+   */
   void write(int slot, boolean keys) {
     BitSet slots = (BitSet) data.slots.clone();
     slots.set(slot, keys);

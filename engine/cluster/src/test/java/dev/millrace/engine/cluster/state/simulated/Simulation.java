@@ -109,7 +109,8 @@ final class Simulation implements Observer {
   }
 
   /**
-   * Makes several replicas run for election in the same epoch. Masters crash right after they vote.
+   * Makes several replicas run for election in the same epoch, and crashes masters right after they
+   * have voted.
    */
   private void loseVoters() {
     faults.disturbElections(20_000);
@@ -152,7 +153,10 @@ final class Simulation implements Observer {
     repairAndConverge();
   }
 
-  /** Migrates slots while nodes crash right after acknowledging a step. */
+  /**
+   * Migrates slots. Crashes some nodes right after they have acknowledged one of the migration's
+   * commands.
+   */
   private void moveSlots() {
     user.moveSlots();
     for (int count = random.nextInt(3); count > 0; count--) {

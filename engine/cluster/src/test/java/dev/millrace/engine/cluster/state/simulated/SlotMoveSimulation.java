@@ -12,9 +12,11 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
 /**
- * Simulates masters that import slots from each other concurrently while {@link CountingWriters}
- * write. Nodes are killed, suspended and partitioned meanwhile. With an even seed, every master has
- * a replica. Slot handoff, slot claims, elections and the cluster bus use the production code.
+ * Simulates masters that import slots from each other concurrently. Meanwhile, {@link
+ * CountingWriters} sends writes, and nodes are killed, suspended and partitioned. Each master has
+ * one replica if the seed is even, and none if it is odd.
+ *
+ * <p>Slot handoff, slot claims, elections and the cluster bus use the production code.
  */
 final class SlotMoveSimulation implements Observer {
   private static final int MASTERS = 4;

@@ -24,8 +24,8 @@ final class User {
 
   /**
    * How long the operator waits before adding a removed node again. CLUSTER FORGET bans the node's
-   * ID for one minute. The wait is longer than that, because a suspended node processes the command
-   * late, so its ban also ends late.
+   * ID for one minute. We wait longer, because a suspended peer processes the command late, and so
+   * also lifts the ban late.
    */
   private static final int FORGOTTEN_MILLIS = 100_000;
 
@@ -129,7 +129,10 @@ final class User {
     }
   }
 
-  /** The responsive nodes whose own state matches the predicate. */
+  /**
+   * Returns the responsive nodes that match the predicate. The predicate receives each node's view
+   * of itself.
+   */
   private List<SimulatedNode> nodesMatching(Predicate<Node> kind) {
     return network.nodes.stream().filter(node -> node.answers() && kind.test(node.self())).toList();
   }

@@ -81,7 +81,10 @@ final class Cluster {
     return lines;
   }
 
-  /** The group of the server that has or once had this address; null if there is none. */
+  /**
+   * Finds the server that has or once had this address, and returns the {@link Group} that it
+   * belongs to. Returns null if there is no such server.
+   */
   @Nullable Group groupAt(String address) {
     Machine there = network.everAt(address);
     for (Group group : groups) {

@@ -187,7 +187,10 @@ final class Faults {
     return new Fault("the next dies at " + moment, who, () -> moment = "");
   }
 
-  /** Crashes the Sentinel if this event is the selected crash point. */
+  /**
+   * Called for every event of a Sentinel. Crashes that Sentinel if an injected fault is waiting for
+   * this type of event.
+   */
   void event(SimulatedSentinel who, String type) {
     if (deaths > 0 && type.equals(moment)) {
       deaths--;

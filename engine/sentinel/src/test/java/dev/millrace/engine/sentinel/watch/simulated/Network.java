@@ -38,8 +38,11 @@ final class Network extends SimulatedNetwork {
   }
 
   /**
-   * Gives {@code machine} the IP address of {@code from}. The DNS name of {@code from} still
-   * resolves to that address.
+   * Moves the IP address of one machine to another. DNS is not updated, so the host name of the
+   * previous owner now leads to the new owner.
+   *
+   * @param machine the new owner of the address
+   * @param from the previous owner
    */
   void takeAddress(Machine machine, Machine from) {
     byAddress.values().remove(machine);
@@ -55,7 +58,10 @@ final class Network extends SimulatedNetwork {
     return byAddress.get(address);
   }
 
-  /** The machine with this host name, or the original owner of this IP address. */
+  /**
+   * Looks up a machine by host name or IP address. For an IP address, returns the machine that had
+   * the address first, even if another machine has it now.
+   */
   @Nullable Machine everAt(String host) {
     for (Machine machine : machines) {
       if (machine.name.equals(host)) {

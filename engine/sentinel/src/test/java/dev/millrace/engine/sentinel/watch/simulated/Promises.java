@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Promises {
   /**
-   * A Sentinel's report that the master is down counts towards the quorum for this long. The real
-   * limit is five seconds; the rest is a margin for network delay.
+   * For how long this checker counts a Sentinel's "master is down" report towards the quorum.
+   * Sentinel itself counts a report for five seconds. The checker allows more because of network
+   * delay.
    */
   private static final long OPINION_MILLIS = 30_000;
 
@@ -67,7 +68,10 @@ final class Promises {
     return seen.computeIfAbsent(who, name -> new Seen());
   }
 
-  /** Resets the volatile state of a Sentinel that has started, including any leadership. */
+  /**
+   * Called when a Sentinel starts. Forgets the state that a restart loses, such as the elections
+   * that the Sentinel had won.
+   */
   void started(String who) {
     Seen it = seen(who);
     it.said.clear();

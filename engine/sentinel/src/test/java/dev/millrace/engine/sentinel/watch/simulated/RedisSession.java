@@ -123,7 +123,10 @@ final class RedisSession extends Session {
     return authenticated ? OK : new Reply.Failure("WRONGPASS invalid username-password pair.");
   }
 
-  /** Handles CLIENT. SETNAME is ignored, and KILL TYPE skips the caller and replicas. */
+  /**
+   * Handles the CLIENT command. CLIENT SETNAME does nothing. CLIENT KILL TYPE closes the
+   * connections of that type, except those of the caller and of replicas.
+   */
   private Reply client(List<String> words) {
     if (words.get(1).equalsIgnoreCase("KILL")) {
       boolean subscribers = words.getLast().equalsIgnoreCase("pubsub");

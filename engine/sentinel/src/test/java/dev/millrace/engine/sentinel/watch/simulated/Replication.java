@@ -233,8 +233,8 @@ final class Replication {
   /**
    * Adopts the master's replication ID and data.
    *
-   * @param sameUpTo the offset up to which replicas can still resync partially with the previous
-   *     ID, or a negative value to discard that ID
+   * @param sameUpTo the offset up to which this server's previous replication ID stays valid for
+   *     partial resyncs. A negative value discards the previous ID.
    */
   private void adopt(Reply.Items state, long sameUpTo) {
     if (!id.equals(text(state, 1))) {
@@ -272,8 +272,8 @@ final class Replication {
   }
 
   /**
-   * Applies a chunk of the replication stream. A chunk holds the resulting dataset, the end offset
-   * and an optional Pub/Sub message.
+   * Applies a chunk of the simulated replication stream. Instead of commands, a chunk holds their
+   * result: the new dataset, the new offset, and optionally a Pub/Sub message.
    */
   private void take(Reply.Items piece) {
     heardAt = server.clock();

@@ -75,8 +75,8 @@ class ReturningServersTest {
   }
 
   /**
-   * Fails over, lets the new master accept writes, and then kills all servers. Returns the new
-   * master.
+   * Kills the master, waits for the failover, and lets the new master accept writes. Then kills all
+   * servers, and returns the one that was promoted.
    */
   private static SimulatedRedis loseSuccessorToo(Simulation simulation) {
     Group group = simulation.group();

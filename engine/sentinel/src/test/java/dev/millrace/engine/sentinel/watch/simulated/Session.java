@@ -5,7 +5,8 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * The server side of a connection. Each command waits until the previous one has been replied to.
+ * The server side of a connection. It runs one command at a time, and starts the next only after it
+ * has sent the reply.
  */
 abstract class Session implements Socket.End {
   final Socket socket;

@@ -24,7 +24,10 @@ final class Simulation implements SimulatedSentinel.Observer {
   private final Set<SimulatedSentinel> started = new HashSet<>();
   private final Set<SimulatedSentinel> restarted = new HashSet<>();
 
-  /** The servers that a restarted Sentinel has misclassified as unrelated. */
+  /**
+   * The servers that belong to the deployment, but that a restarted Sentinel has wrongly reported
+   * with {@code +unrelated-server}.
+   */
   private final Set<Machine> unrecognized = new HashSet<>();
 
   Simulation(long seed, Mistake planted) {
