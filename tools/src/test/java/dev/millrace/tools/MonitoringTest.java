@@ -90,7 +90,7 @@ class MonitoringTest {
   }
 
   @Test
-  void shouldExportValidMetricsCoveringTheAlertRulesAndDashboard() throws Exception {
+  void shouldExportEveryMetricThatTheAlertRulesAndDashboardUse() throws Exception {
     Node master = start(new Node(), "appendonly yes\nchange-stream-key changes");
     replication(master);
     sentinel(master);

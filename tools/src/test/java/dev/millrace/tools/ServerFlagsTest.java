@@ -36,7 +36,7 @@ class ServerFlagsTest {
   }
 
   @Test
-  void dontinlineFlagsShouldReferToExistingMethods() throws Exception {
+  void everyMethodExcludedFromJitInliningShouldExist() throws Exception {
     List<MatchResult> named =
         Pattern.compile("dontinline,(\\S+)::(\\w+)")
             .matcher(Files.readString(Path.of("../config/server.flags")))

@@ -90,7 +90,7 @@ class LatencyReportTest {
   }
 
   @Test
-  void shouldDrawNoLatencyIfTheServersWereOnlyIdle() throws Exception {
+  void theChartShouldOmitLatencyForIdleServers() throws Exception {
     assertThat(chart(point("idle")).getElementsByTagName("circle").getLength()).isEqualTo(4);
   }
 }

@@ -76,7 +76,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldRepeatAMeasurementIfAnotherServerSaves() throws Exception {
+  void shouldRepeatAMeasurementIfAnotherServerTakesASnapshot() throws Exception {
     Map<String, Sample> round =
         turns.play(
             List.of(ours),
@@ -95,7 +95,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldKeepAMeasurementIfTheMeasuredServerSaves() throws Exception {
+  void shouldKeepAMeasurementIfTheMeasuredServerTakesASnapshot() throws Exception {
     turns.play(
         List.of(ours),
         server -> {

@@ -137,7 +137,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void slowVolumeShouldFailIfNoFsyncIsDelayed() {
+  void theSlowVolumeBenchmarkShouldFailIfItCannotDelayFsyncs() {
     List<String> unaffected = List.of("env", "-u", "LD_PRELOAD", "redis-server");
     assertThat(failure(new Contender("Unaffected", unaffected, List.of()), SHORT_PEAK))
         .contains("Unaffected: no fsync was delayed");

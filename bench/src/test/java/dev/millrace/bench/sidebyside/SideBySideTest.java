@@ -38,7 +38,7 @@ class SideBySideTest {
   }
 
   @Test
-  void shouldReportAndDrawEveryKindOfWorkload(@TempDir Path directory) throws Exception {
+  void theTablesAndTheChartShouldIncludeEveryKindOfWorkload(@TempDir Path directory) throws Exception {
     Path chart = directory.resolve("chart.svg");
     String cases = "set:c200,get:p16,set:redis-benchmark,cache,get:tls,get:handshakes,get:v16k";
 
@@ -62,7 +62,7 @@ class SideBySideTest {
   }
 
   @Test
-  void aTlsBenchmarkShouldSpreadItsRoundsOverSeveralServerStarts(@TempDir Path directory)
+  void aTlsBenchmarkShouldStartTheServerAsOftenAsRequested(@TempDir Path directory)
       throws IOException {
     Path log = directory.resolve("millrace.log");
     Path out = directory.resolve("tables.md");
@@ -83,7 +83,7 @@ class SideBySideTest {
   }
 
   @Test
-  void shouldAlsoMeasureReplicasLatencyAndMemory() {
+  void shouldMeasureReplicatedWritesAndLatencyAndMemoryOnRequest() {
     int status =
         run(
             "--tests lpush --pipelines 1 --connections 2 --rounds 1 --requests 100 --zipf"

@@ -119,7 +119,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldRejectMisleadingPathAndRetentionArguments() {
+  void shouldRejectAWrongBackupPathAndAmbiguousRetentionUnits() {
     assertThat(CommandLineRun.of("backup", "127.0.0.1:1", backup.resolve("appendonlydir")).err())
         .contains("name the directory above it");
     assertThat(CommandLineRun.of("backup", "127.0.0.1:1", backup, "--keep-for", "1M").err())
@@ -162,7 +162,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void shouldSelectKeysExactlyAndRejectAmbiguousSelections() throws IOException {
+  void restoreShouldSelectExactlyTheRequestedKeysOrReportAnAmbiguity() throws IOException {
     write(
         "SET cart[7] 1",
         "SET cart7 1",
@@ -222,7 +222,7 @@ class BackupFilesTest {
   }
 
   @Test
-  void aKeyRestoreShouldNotLoadUnrelatedKeys() throws IOException {
+  void restoringOneKeyShouldNotLoadUnrelatedKeys() throws IOException {
     write(
         "SADD a x",
         "RENAME a b",

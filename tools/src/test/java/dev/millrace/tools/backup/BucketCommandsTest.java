@@ -243,7 +243,7 @@ class BucketCommandsTest {
    */
   @Test
   @Tag("long")
-  void shouldCopyAndContinueAnOldFormatBackup() throws Exception {
+  void anOldFormatBackupShouldResumeAfterBeingCopiedToABucket() throws Exception {
     try (LiveServer master = start("master")) {
       write(master, 0, 100);
       try (LiveServer replica = start("old", "--replicaof", "127.0.0.1", "" + master.port())) {

@@ -81,7 +81,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldNameAMissingObjectInStatusAndRestore() throws IOException {
+  void statusAndRestoreShouldReportWhichObjectIsMissing() throws IOException {
     MemoryStore intact = running();
     List<String> names = dataObjects(intact);
     assertThat(names).hasSize(7);
@@ -116,7 +116,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldStartANewBackupHistoryAfterObjectLoss() throws IOException {
+  void shouldStartANewBackupHistoryIfAnObjectIsMissing() throws IOException {
     MemoryStore store = running();
     store.delete(dataObjects(store).get(1));
     try (SteppedBackup next = new SteppedBackup(master, store, root, 2)) {

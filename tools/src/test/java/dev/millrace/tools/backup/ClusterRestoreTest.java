@@ -160,7 +160,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void statusShouldReportGapsForAddedAndLostShards() throws IOException {
+  void statusShouldReportPeriodsInWhichAShardWasNotBackedUp() throws IOException {
     source.seconds = 10;
     backUp();
     ShardList.write(
@@ -178,7 +178,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void restoredDirectoriesShouldExcludeUnfinishedImports() throws IOException {
+  void aRestoredDataDirectoryShouldOmitTheKeysOfUnfinishedSlotImports() throws IOException {
     beginImport();
     source.at(11, "DEL|{t}a");
     target.at(11, "SET|own|1");
@@ -255,7 +255,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldFailIfOneShardBackupMissesAMigration() throws IOException {
+  void restoreShouldFailIfTheBackupOfOneShardEndsBeforeAMigration() throws IOException {
     beginImport();
     target.seconds = 5;
     source.at(20, MARKS, "UNLINK|{t}a|{t}b", DISCARDS);

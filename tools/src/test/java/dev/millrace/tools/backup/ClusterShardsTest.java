@@ -53,7 +53,7 @@ class ClusterShardsTest {
   }
 
   @Test
-  void theOperatorShouldHaveToConfirmAShardDrainThatTheBackupMissed() throws IOException {
+  void aShardShouldCountAsLostUntilTheOperatorConfirmsItWasDrained() throws IOException {
     ofTwoShards().update(List.of(replica("a", "b"), master("b")), 100_000);
     assertThat(lost()).containsExactly("shard-aaaaaaaa");
 

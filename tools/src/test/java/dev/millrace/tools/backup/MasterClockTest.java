@@ -46,7 +46,7 @@ class MasterClockTest {
   }
 
   @Test
-  void shouldIgnoreReplicaTimestampsThatFollowAGap() throws IOException {
+  void shouldIgnoreTimestampsOfAReplicaThatMayHaveBeenDisconnected() throws IOException {
     TimeMark own = new TimeMark(200, 91_000, MASTER);
     assertThat(keptOf(new TimeMark(100, 90_000, RECEIPT), new TimeMark(200, 90_500, RECEIPT), own))
         .containsExactly(own);

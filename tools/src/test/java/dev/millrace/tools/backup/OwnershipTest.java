@@ -101,7 +101,7 @@ class OwnershipTest {
   }
 
   @Test
-  void oldDataShouldStayRestorableAfterAnEmptyRestart() throws Exception {
+  void oldDataShouldStayRestorableAfterTheServerRestartsEmpty() throws Exception {
     String port;
     try (LiveServer before = start("before")) {
       port = Integer.toString(before.port());
@@ -131,7 +131,7 @@ class OwnershipTest {
   }
 
   @Test
-  void theOriginalServerShouldReclaimAnOldBackupThatRecordedNoOwner() throws Exception {
+  void theOriginalServerShouldRegainOwnershipOfALegacyBackup() throws Exception {
     Path fixture = Path.of("src/test/resources/backup-0.2.0");
     copy(fixture.resolve("server"), root.resolve("production"));
     copy(fixture.resolve(inBucket ? "bucket" : "directory"), inBucket ? null : Path.of(where()));
@@ -182,7 +182,7 @@ class OwnershipTest {
   }
 
   @Test
-  void shouldEnforceOwnershipBeforeTheFirstSnapshotCompletes() throws Exception {
+  void shouldRejectAnotherDeploymentEvenBeforeTheFirstSnapshot() throws Exception {
     try (LiveServer server = start("server")) {
       server.client().aclSetUser("default", "-psync");
       assertThat(backUp(server, "--deployment", "prod").err()).contains("NOPERM");

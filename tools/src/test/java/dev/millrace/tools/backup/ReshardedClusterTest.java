@@ -276,7 +276,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void aResetNodeShouldShowOnlyTheChangesOfItsNewShard() throws Exception {
+  void clusterResetShouldStartANewChangeStream() throws Exception {
     LiveServer replica = replicaOf(second);
     send(second, "RPUSH", "{a}", "old");
     patiently().until(() -> kinds(replica), Set.of("RPUSH")::equals);

@@ -32,7 +32,7 @@ class ModelTest {
   }
 
   @Test
-  void shouldAllowWriteLossOnlyOnAFailedNode() {
+  void shouldTolerateALostWriteOnlyIfTheNodeThatAcknowledgedItFailed() {
     write(1, 1000, 1100);
     write(Model.DELETE, 2000, 2100);
     write(2, 3000, 3100);

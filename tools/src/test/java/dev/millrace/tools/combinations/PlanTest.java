@@ -24,7 +24,7 @@ class PlanTest {
   }
 
   @Test
-  void shouldDrawTheSamePlanForTheSameSeed() {
+  void shouldGenerateTheSamePlanForTheSameSeed() {
     assertThat(Plan.of(1234)).isEqualTo(Plan.of(1234));
     assertThat(Plan.of(1234).pairs()).isNotEqualTo(Plan.of(1239).pairs());
   }

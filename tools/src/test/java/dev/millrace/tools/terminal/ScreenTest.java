@@ -14,7 +14,7 @@ class ScreenTest {
   }
 
   @Test
-  void shouldPrintProgressEveryTwentyPercentWithoutATerminal() {
+  void redirectedOutputShouldShowProgressEveryTwentyPercent() {
     Screen screen = screen(false);
     for (int i = 1; i <= 1000; i++) {
       screen.progress(i, 1000, "at " + i);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 @Tag("server")
 class BloomCategoryTest {
   @Test
-  void theCategoryShouldAppearInCommandInfoAndWorkInAclRules() {
+  void commandInfoAndAclRulesShouldSupportTheBloomCategory() {
     try (InProcessServer server = InProcessServer.start("--redis-version", "7.4")) {
       RespClient client = server.client();
       assertThat(client.text("COMMAND", "INFO", "bf.add")).contains("@write", "@bloom]");

@@ -284,7 +284,7 @@ class ChangeStreamTest {
   }
 
   @Test
-  void shouldDeliverToAGroupExactlyOnceAcrossCleanRestarts() {
+  void aConsumerGroupShouldGetEachChangeExactlyOnceAcrossCleanRestarts() {
     Runnable nextLife =
         () -> {
           server.stop();
@@ -296,7 +296,7 @@ class ChangeStreamTest {
 
   @Test
   @Tag("long")
-  void shouldDeliverToAGroupAtLeastOnceAcrossCrashes() {
+  void aConsumerGroupShouldGetEachChangeAtLeastOnceAcrossCrashes() {
     try (LiveServer mortal = LiveServer.start(SERVER_ARGUMENTS)) {
       client = mortal.client();
       Runnable nextLife =

@@ -89,7 +89,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldReplicateACaughtUpGroupToANewReplica() {
+  void aNewReplicaShouldReceiveAConsumerGroupThatHasNoLag() {
     master.text("XGROUP", "CREATE", KEY, "g", "$");
     master.text("SET", "old", 1);
     master.text("XACK", KEY, "g", master.readGroup(">", 1).getFirst().id());

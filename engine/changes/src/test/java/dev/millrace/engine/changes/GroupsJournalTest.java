@@ -36,7 +36,7 @@ class GroupsJournalTest {
   }
 
   @Test
-  void shouldDiscardOlderRecordsWhenTheConsumerGroupsAreSaved() throws IOException {
+  void savingTheConsumerGroupsShouldDiscardEarlierJournalRecords() throws IOException {
     assertThat(read(SAVED)).containsExactly(List.of("state"), List.of("XACK", "", "1-1"));
   }
 

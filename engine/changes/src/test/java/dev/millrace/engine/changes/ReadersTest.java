@@ -72,7 +72,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldNotResumeMidSnapshotAfterARestart() {
+  void aRestartShouldInvalidateReaderPositionsInsideASnapshot() {
     node.text("MSET", "a", 1, "b", 2);
     node.prune();
     List<Change> snapshot = node.read("0", 10);
@@ -123,7 +123,7 @@ class ReadersTest {
   }
 
   @Test
-  void shouldSkipTheSnapshotWhenTheAofHasTheFullHistory() {
+  void aReaderShouldGetNoSnapshotIfTheAofStillHasEveryWrite() {
     node.text("XGROUP", "CREATE", KEY, "g", 0);
     for (int i = 0; i < 3; i++) {
       node.text("INCR", "n");
@@ -243,7 +243,7 @@ class ReadersTest {
   }
 
   @Test
-  void aRedisStreamNamedLikeTheChangeStreamShouldStayAccessible() {
+  void theChangeStreamShouldNotHideARedisStreamWithTheSameKey() {
     node.text("SELECT", 4);
     node.text("XADD", "orders", "1-1", "order", 17);
     node.text("RENAME", "orders", KEY);

@@ -42,7 +42,7 @@ class WritersFirstTest {
   }
 
   @Test
-  void shouldNotThrottleWhenTheLoadIsNotFromWrites() {
+  void shouldNotThrottleReadersIfThereAreFewWrites() {
     assertThat(pause(1, 1000, 10 << 20)).isZero();
   }
 

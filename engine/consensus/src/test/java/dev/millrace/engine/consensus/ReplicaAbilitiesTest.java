@@ -19,7 +19,7 @@ class ReplicaAbilitiesTest {
   }
 
   @Test
-  void shouldRejectCommandsUnsupportedByAnInSyncReplica() {
+  void shouldRejectACommandThatAnInSyncReplicaCannotApply() {
     awaitOnly(EarlierReleases.abilitiesOf("0.1.0-SNAPSHOT"));
     assertThat(abilities.refusal("set")).isNull();
     assertThat(abilities.refusal("json.set"))

@@ -67,7 +67,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldNotAddAVoterWithExistingRaftState() throws Exception {
+  void shouldRefuseToAddAVoterThatAlreadyHasRaftState() throws Exception {
     try (VoterProcess ours = alone();
         VoterProcess stranger = alone()) {
       soon(() -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));

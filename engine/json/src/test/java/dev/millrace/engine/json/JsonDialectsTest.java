@@ -85,7 +85,7 @@ class JsonDialectsTest {
           {"a":1} | SET k $a 2
           {"a":1} | SET k $['\\u0061'] 2
           """)
-  void l5_shouldRejectValkeyWritesThatCannotBeReproduced(String document, String command) {
+  void l5_aReplicaShouldRejectAValkeyWriteThatItCannotApplyIdentically(String document, String command) {
     try (JsonRunner client = holding(document);
         JsonRunner valkey = holding(document).following(JsonDialect.VALKEY)) {
       assertThat(run(valkey, command)).contains("cannot reproduce");
@@ -169,7 +169,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void shouldEmulateRedisStackDeletesAndValkeyPathSyntax() {
+  void aReplicaShouldEmulateTheQuirksOfRedisStackAndValkey() {
     try (JsonRunner json = holding("{\"a\":1}")) {
       json.following(JsonDialect.REDIS_STACK).play("DEL k $.a -> :1\nGET k -> {}");
       json.following(JsonDialect.VALKEY).play("SET k $.@id 1 -> +OK\nGET k -> {\"@id\":1}");
@@ -200,7 +200,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void theFphaOptionShouldNotConvertIntegersIfTheMasterIsAnOlderMillrace() {
+  void fphaWritesFromAnOlderMillraceShouldKeepIntegersUnchanged() {
     try (JsonRunner json = new JsonRunner()) {
       json.following(JsonDialect.MILLRACE)
           .play("SET k $ [70000] FPHA FP16 -> +OK\nGET k -> [70000]");
@@ -209,7 +209,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void l5_aReplicatedWriteShouldFailIfItChangesNothing() {
+  void l5_aReplicaShouldReportAnErrorIfAReplicatedWriteHasNoEffect() {
     try (JsonRunner json = holding("{}").following(JsonDialect.REDIS)) {
       for (String command : List.of("SET k $.a.b 1", "SET k $ 1 NX", "DEL other $.a")) {
         assertThat(run(json, command)).as(command).startsWith("-ERR");
@@ -218,7 +218,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void shouldSkipOnlyTheDocumentWithAnUnsupportedValue() {
+  void skippingAnUnsupportedDocumentShouldNotAffectOtherDocuments() {
     byte[] latin1 = {'"', (byte) 0xe9, '"'};
     try (JsonRunner json = holding("{}").following(JsonDialect.VALKEY)) {
       assertThat(json.run("JSON.SET", "k", "$.a", latin1)).contains("skip-unsupported-types");
@@ -234,7 +234,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void msetFromOlderMillraceShouldResolvePathsSequentially() {
+  void jsonMsetFromAnOlderMillraceShouldSeeItsOwnEarlierWrites() {
     try (JsonRunner json = holding("{}").following(JsonDialect.MILLRACE)) {
       json.play("MSET k $.a {} k $.a.b 1 -> +OK\nGET k -> {\"a\":{\"b\":1}}");
     }

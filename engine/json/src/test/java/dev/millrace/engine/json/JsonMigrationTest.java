@@ -60,7 +60,7 @@ class JsonMigrationTest {
 
   @ParameterizedTest
   @CsvSource({"json, 10002, valkey, [false]", "ReJSON, 20809, redis-stack, [true]"})
-  void l5_shouldPersistAndReplicateTheMastersDialect(
+  void l5_theMastersJsonDialectShouldSurviveRestartsAndChainedReplication(
       String module, int version, String dialect, String expected) {
     try (ScriptedMaster master =
             ScriptedMaster.start(

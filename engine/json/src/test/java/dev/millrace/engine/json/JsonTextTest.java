@@ -71,7 +71,7 @@ class JsonTextTest {
   }
 
   @Test
-  void theFphaOptionShouldRoundOnlyPurelyNumericArrays() {
+  void theFphaOptionShouldRoundAnArrayOnlyIfAllElementsAreNumbers() {
     json.play(
         """
         SET k $ {"v":[0.123456789,1,3.3],"w":[0.123456789,"x"]} FPHA fp16 -> +OK

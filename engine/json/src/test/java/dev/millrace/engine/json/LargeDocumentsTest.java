@@ -47,7 +47,7 @@ class LargeDocumentsTest {
   }
 
   @Test
-  void shouldPropagateChangesInTheSmallestForm() {
+  void shouldMinimizeTheReplicationTrafficOfEachChange() {
     String numbers = "[" + list(5000, i -> "10") + "]";
     streamBytes("JSON.SET", "k", "$", "{\"n\":" + numbers + ",\"p\":" + prices(9000, 0) + "}");
 

@@ -93,7 +93,7 @@ class LuaStateTest {
   }
 
   @Test
-  void shouldAllocateASafetyMarginAfterEachStack() {
+  void shouldAllocateEachLuaStackWithASafetyMargin() {
     try (LuaState state = newState()) {
       run(state, "kept = {}");
       long before = state.usedBytes();

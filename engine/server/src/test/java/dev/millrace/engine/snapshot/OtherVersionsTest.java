@@ -145,7 +145,7 @@ class OtherVersionsTest {
   }
 
   @Test
-  void restoreErrorsShouldNameUnsupportedTypesInNewerPayloads() {
+  void restoreShouldNameAnUnsupportedTypeIfThePayloadIsFromANewerRedis() {
     assertThat(restoreJson(12))
         .isEqualTo(
             "-ERR Bad data format: unsupported module type ReJSON-RL (encoding version 3), in key"

@@ -73,7 +73,7 @@ class RdbReadAheadTest {
   }
 
   @Test
-  void shouldPropagateIoErrorsUnlessEarlierBytesAreCorrupt() {
+  void shouldReportAnIoErrorOrCorruptionWhicheverComesFirst() {
     byte[] half = Arrays.copyOf(sample(new SplittableRandom(3), 50, 300), 1000);
     IOException broken = new IOException("connection reset");
     assertThatThrownBy(() -> RdbImage.readAhead(new Pieces(half, 400, broken))).isSameAs(broken);

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("server")
 class RdbReaderTest {
   @Test
-  void shouldReadIdenticallyForAnyReadSizeAndBufferSize() throws IOException {
+  void theLoadedDataShouldNotDependOnReadSizeOrBufferSize() throws IOException {
     byte[] file = sample(91);
     RdbImage whole = RdbImage.read(file);
     for (int piece : new int[] {1, 2, 3, 7, 64, 1000}) {
@@ -71,7 +71,7 @@ class RdbReaderTest {
   }
 
   @Test
-  void shouldReadIdenticallyWithReadAheadForAnyReadSize() throws IOException {
+  void readAheadShouldLoadTheSameDataForAnyReadSize() throws IOException {
     byte[] file = sample(94, 40, 300_000);
     RdbImage whole = RdbImage.read(new ByteArrayInputStream(file), 4096);
     for (int piece : new int[] {1 << 20, 100_000, 4099, 61}) {

@@ -86,7 +86,7 @@ class LeftoverLogTest {
   }
 
   @Test
-  void shouldPreferAnAofThatIsNewerOrExplicitlyEnabled() throws Exception {
+  void shouldPreferTheAofIfItIsNewerOrAppendonlyIsSet() throws Exception {
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
     // Startup uses the save time stored in the RDB, not the file's modification time.
     rdb(LOGGED, FOREIGN, 14);

@@ -31,7 +31,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void shouldSurviveTheLossOfEachVotersVolumeInTurn() throws Exception {
+  void shouldSurviveIfOneVoterAfterAnotherLosesItsVolume() throws Exception {
     survives(() -> {
       for (Pod voter : release.pods("voter")) {
         loseVolume(voter);
@@ -52,7 +52,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void anUpgradeShouldAcceptAnotherSecretOnlyIfItHoldsTheSamePassword() throws Exception {
+  void anUpgradeShouldAllowANewSecretButNotANewPassword() throws Exception {
     survives(() -> {
       cluster.putSecret("same", Map.of("password", Release.PASSWORD));
       release.tryUpgrade("auth.existingSecret=same");

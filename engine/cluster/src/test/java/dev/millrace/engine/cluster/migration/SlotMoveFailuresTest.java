@@ -36,7 +36,7 @@ class SlotMoveFailuresTest {
   }
 
   @Test
-  void shouldCopyAgainWhenTheTargetIsFlushed() {
+  void shouldCopyTheKeysAgainAfterFlushallOnTheTarget() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       // Give the target a replica and kill it. The migration then cannot finish until CLUSTER
       // FORGET removes that replica, which gives us time to run FLUSHALL.

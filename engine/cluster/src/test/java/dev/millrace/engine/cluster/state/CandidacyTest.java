@@ -81,7 +81,7 @@ class CandidacyTest {
   }
 
   @Test
-  void aNewMasterShouldNotVoteInItsElectionEpoch() {
+  void aNewMasterShouldNotVoteInTheEpochInWhichItWasElected() {
     member.candidacy.votedBy(voter, 4);
     member.candidacy.votedBy(other, 4);
     member.votes.asked(cousin, Member.request(cousin, 4, true));

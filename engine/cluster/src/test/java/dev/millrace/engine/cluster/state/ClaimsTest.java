@@ -69,7 +69,7 @@ class ClaimsTest {
   }
 
   @Test
-  void startupShouldMarkSlotsThatHaveLocalKeysAsOwnedOrImporting() {
+  void aStartingNodeShouldClaimOrImportEverySlotInWhichItHasKeys() {
     member.host.slotsWithKeys.set(1);
     member.host.slotsWithKeys.set(9);
     member.claims.compareWithKeys();
@@ -79,7 +79,7 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldRememberAbandonedSlotsAcrossARestart() throws NodesFileException {
+  void shouldPersistWhichSlotsAnOwnerHasStoppedClaiming() throws NodesFileException {
     Member witness = new Member("a");
     Node former = witness.master("b", 9, 1, 2, 3, 4);
 

@@ -48,7 +48,7 @@ class DurableStateTest {
   }
 
   @Test
-  void shouldNotHoldMessagesForNonCriticalChanges() {
+  void shouldSendMessagesImmediatelyAfterANonCriticalChange() {
     durable.changed();
     durable.whenKept(() -> done.add("said"));
     assertThat(done).containsExactly("said");

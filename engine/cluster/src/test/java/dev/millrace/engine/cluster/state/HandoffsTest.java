@@ -96,7 +96,7 @@ class HandoffsTest {
   }
 
   @Test
-  void aHandoffTimeoutShouldNotBumpTheEpochAboveThatOfANewerElection() {
+  void theEpochBumpAfterAHandoffTimeoutShouldNotOverrideANewerElection() {
     handoffs.pause(1, Member.slots(0), 1_000);
     handoffs.reserve(1, 4, 1_000);
     member.known.heardOf(7);

@@ -54,7 +54,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldBeReadyOnceTheReplicaReachesTheMastersOffset() {
+  void aManualFailoverShouldProceedOnceTheReplicaHasCaughtUp() {
     Node master = beginAsReplica();
     assertThat(member.sentTo(master)).containsExactly(PacketType.HANDOVER, PacketType.PING);
     masterPausedAt(100);
@@ -93,7 +93,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldNotFailOverIfTheReplicaStalledPastTheDeadline() {
+  void aForcedFailoverShouldNotProceedAfterItsDeadline() {
     handover.force();
     member.world.pass(LIMIT_MILLIS);
     assertThat(handover.isReady()).isTrue();
@@ -127,7 +127,7 @@ class HandoverTest {
   }
 
   @Test
-  void aStuckReplicaShouldRejectClusterFailoverExceptWithTakeover() {
+  void onlyClusterFailoverTakeoverShouldPromoteAStuckReplica() {
     member.roles.follow(member.master("b", 1, 1));
     member.host.stuck = true;
     assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED))

@@ -132,7 +132,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldNotChangeShardsUntilAnotherMasterOwnsItsSlots() {
+  void aReplicaShouldStayInItsShardUntilTheSlotsHaveANewOwner() {
     member.host.slotsWithKeys.set(1);
     member.answeredAsReplica(master, voter, 6, 2);
     member.roles.lookAtMaster();
@@ -180,7 +180,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldAcceptThatTheMasterBecameAReplicaIfItsEpochIncreased() {
+  void shouldAcceptTheDemotionOfAMasterThatReportsAHigherEpoch() {
     member.answeredAsReplica(master, member.self, 7);
     pass(1_000);
     member.answeredAsReplica(master, member.self, 7);

@@ -28,7 +28,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void promotionShouldDropOnlySlotsThatAValkeyMasterWasStillImporting() {
+  void promotionShouldDropOnlyTheUnfinishedImportsOfAValkeyMaster() {
     imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3 5 5");
     imports.heard("ESTABLISH SOURCE c NAME two SLOTSRANGE 4 4");
     imports.heard("FINISH STATE SUCCESS NAME two");
@@ -37,7 +37,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void promotionShouldDropOnlySlotsThatARedisMasterWasStillImporting() {
+  void promotionShouldDropOnlyTheUnfinishedImportsOfARedisMaster() {
     imports.heard("CONF ASM-TASK one:c:b:import:none:4-4");
     imports.heard("CONF ASM-TASK one:c:b:import:completed:4-4");
     imports.heard("CONF ASM-TASK two:c:b:import:accumulate-buffer:2-3 5-5");
@@ -47,7 +47,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void promotionShouldKeepSlotsThatTheShardOwnsOrImportsKeyByKey() {
+  void promotionShouldKeepOwnedSlotsAndKeyByKeyImports() {
     imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 1 3");
     member.known.openSlots.masterImports(2, source.id());
 

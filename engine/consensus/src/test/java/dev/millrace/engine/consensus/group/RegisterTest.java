@@ -99,7 +99,7 @@ class RegisterTest {
   }
 
   @Test
-  void shouldResetTheGroupOnAForcedTakeover() {
+  void aForcedTakeoverShouldLeaveOnlyTheNewLeaderInSync() {
     assertThat(lead(1, A)).isTrue();
     assertThat(register.decide(new Proposal.Lead("g", "id", 2, C, true)).granted()).isTrue();
     assertThat(group().members()).containsOnlyKeys("c");

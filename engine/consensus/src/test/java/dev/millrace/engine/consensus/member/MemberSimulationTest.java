@@ -31,7 +31,7 @@ class MemberSimulationTest {
 
   @Test
   @Tag("long")
-  void shouldBeLinearizableUnderMoreRandomFailures() {
+  void shouldBeLinearizableInMoreRandomRuns() {
     simulateRandomFailures(SIMULATIONS / 4, SIMULATIONS);
   }
 
@@ -50,7 +50,7 @@ class MemberSimulationTest {
 
   @Test
   @Tag("long")
-  void moreRandomRunsOfEachScenarioShouldBeLinearizable() {
+  void eachScenarioShouldBeLinearizableInMoreRandomRuns() {
     simulateSituations(SITUATIONS / 4, SITUATIONS);
   }
 

@@ -161,7 +161,7 @@ class MemberTest {
   }
 
   @Test
-  void aRestartedNodeShouldLeadOnlyWithTheHighestOffset() {
+  void aRestartedNodeShouldBecomeLeaderOnlyIfItHasTheHighestOffset() {
     followOther();
     report("other", 10);
     Member member = restarted(50);
@@ -295,7 +295,7 @@ class MemberTest {
   }
 
   @Test
-  void aForcedTakeoverOnTheLeaderShouldRecreateLostVoterState() {
+  void aForcedTakeoverOnTheLeaderShouldRecreateAGroupThatTheVotersLost() {
     Member member = node("");
     ticks(member, 15);
     String id = group().id();

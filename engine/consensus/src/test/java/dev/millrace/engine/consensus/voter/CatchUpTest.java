@@ -55,7 +55,7 @@ class CatchUpTest {
   }
 
   @Test
-  void catchUpShouldEndAtTheLogIndexThatTheLeaderFirstReported(@TempDir Path directory)
+  void theCatchUpTargetShouldStayFixedWhileTheLeadersLogGrows(@TempDir Path directory)
       throws IOException {
     CatchUp catchUp = new CatchUp(directory);
 
@@ -66,7 +66,7 @@ class CatchUpTest {
   }
 
   @Test
-  void shouldDistinguishLostEntriesFromLag() {
+  void shouldDistinguishAVoterThatLostEntriesFromALaggingVoter() {
     assertThat(CatchUp.hasLostEntries(report(A, FOLLOWER, 6), report(B, LEADER, 9))).isTrue();
     assertThat(CatchUp.hasLostEntries(report(A, FOLLOWER, 7), report(B, LEADER, 9))).isFalse();
   }

@@ -102,7 +102,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldProposeNoDeploymentIdUntilAllVotersAreUpgraded() {
+  void shouldProposeADeploymentIdOnlyAfterAllVotersAreUpgraded() {
     deployment.replied(B, NONE);
     assertThat(deployment.idToPropose(others(VoterState.UNREACHABLE), false)).isNull();
     assertThat(deployment.idToPropose(others(VoterState.UNREACHABLE), true)).isNotEmpty();

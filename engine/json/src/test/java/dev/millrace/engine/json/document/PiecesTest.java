@@ -35,7 +35,7 @@ class PiecesTest {
   }
 
   @Test
-  void repeatedArrayLookupsShouldNotRescanALargePrecedingElement() {
+  void repeatedArrayLookupsShouldNotRescanEarlierElements() {
     Budget budget = new Budget();
     Document document = new Document(budget);
     try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart())) {

@@ -113,7 +113,7 @@ class AnswersTest {
   }
 
   @Test
-  void shouldKeepOptionsSetBeforeAnInvalidOption() {
+  void sentinelSetShouldApplyTheOptionsThatPrecedeAnInvalidOne() {
     assertThat(world.ask("set", "m", "quorum", "1", "parallel-syncs", "x"))
         .isEqualTo(error("ERR Invalid argument 'x' for SENTINEL SET 'parallel-syncs'"));
     world.pass(100);

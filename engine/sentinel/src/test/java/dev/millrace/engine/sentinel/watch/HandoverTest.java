@@ -27,7 +27,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldLetTheMasterHandOverWithoutLosingAWrite() {
+  void aManualFailoverShouldSendTheFailoverCommandToTheMaster() {
     assertThat(world.ask("failover", "m")).isEqualTo(Answers.OK);
     assertThat(world.ask("failover", "m"))
         .isEqualTo(new Reply.Failure("INPROG Failover already in progress"));
@@ -57,7 +57,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldPromoteDirectlyIfTheMasterRejectsFailover() {
+  void shouldPromoteTheReplicaDirectlyIfTheMasterRejectsFailover() {
     master.answer("FAILOVER", new Reply.Failure("ERR unknown command 'FAILOVER'"));
     world.ask("failover", "m");
     world.pass(1_500);
@@ -71,7 +71,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldPromoteDirectlyIfTheMasterDoesNotReply() {
+  void shouldPromoteTheReplicaDirectlyIfTheMasterDoesNotReply() {
     master.answers.put("FAILOVER", words -> null);
     world.ask("failover", "m");
     world.pass(5_000);
@@ -93,7 +93,7 @@ class HandoverTest {
   }
 
   @Test
-  void shouldPromoteDirectlyIfTheMasterDiesDuringTheHandover() {
+  void shouldPromoteTheReplicaDirectlyIfTheMasterDiesDuringTheHandover() {
     world.ask("failover", "m");
     world.pass(1_500);
     master.stop();

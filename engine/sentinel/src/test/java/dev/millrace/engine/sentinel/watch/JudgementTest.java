@@ -73,7 +73,7 @@ class JudgementTest {
   }
 
   @Test
-  void shouldMarkASlowlyRestartingMasterSdown() {
+  void shouldMarkAMasterSdownIfItsRestartTakesTooLong() {
     world.ask("set", "m", "master-reboot-down-after-period", "4000");
     master.stop();
     master.isUp = true;

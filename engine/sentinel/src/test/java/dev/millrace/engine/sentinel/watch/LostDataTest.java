@@ -85,7 +85,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldNotDemoteAServerThatWouldLoseWrites() {
+  void shouldNotDemoteARestartedMasterIfItsNewWritesWouldBeLost() {
     assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:1")).isFalse();
   }
 
@@ -183,7 +183,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldNotSendTheMillraceGuardCommandToStockReplicas() {
+  void shouldSendTheGuardCommandOnlyToMillraceReplicas() {
     full.more = "millrace_version:0.1.0\r\n";
     world.pass(10_000);
     assertThat(full.heard).contains("MILLRACE GUARD 20000");

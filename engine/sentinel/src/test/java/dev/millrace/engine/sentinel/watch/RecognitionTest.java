@@ -107,7 +107,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldNotReconfigureAnEmptyServerWithReplicas() {
+  void shouldNotReconfigureAnEmptyServerThatHasItsOwnReplicas() {
     replace(MILLRACE, MILLRACE + keys(0));
     world.server("10.0.7.7", 6379).follow(there);
     assertThat(isReconfigured()).isFalse();

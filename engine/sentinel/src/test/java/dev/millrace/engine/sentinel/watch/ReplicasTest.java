@@ -102,7 +102,7 @@ class ReplicasTest {
   }
 
   @Test
-  void shouldHideUnannouncedReplicasFromClients() {
+  void shouldHideAReplicaFromClientsIfReplicaAnnouncedIsOff() {
     replica.more = "replica_announced:0\r\n";
     world.pass(12_000);
     assertThat(world.ask("replicas", "m")).isEqualTo(new Reply.Items(List.of()));

@@ -106,7 +106,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void shouldPromoteAReplicaThatWouldRejectWritesOnlyIfTheMasterIsDown() {
+  void shouldPromoteAnUnwritableReplicaOnlyIfTheMasterIsDown() {
     replica.more = fields("replica_write_obstacle:maxmemory");
     world.pass(12_000);
     assertThat(world.ask("failover", "m")).isInstanceOf(Reply.Failure.class);
@@ -116,7 +116,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void shouldAbortFailoverIfTheMasterRejectsTheReplica() {
+  void shouldAbortAFailoverIfTheMasterSaysTheReplicaIsNotReady() {
     master.answer("FAILOVER", new Reply.Failure("ERR FAILOVER target replica is not ready: …"));
     world.pass(3_000);
 

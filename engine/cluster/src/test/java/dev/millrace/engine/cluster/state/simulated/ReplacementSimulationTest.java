@@ -46,7 +46,7 @@ class ReplacementSimulationTest {
   @EnumSource
   @Tag("long")
   @DisabledIfSystemProperty(named = "cluster.seed", matches = ".+")
-  void moreRandomRunsShouldPassEachScenario(Situation situation) {
+  void eachScenarioShouldPassInMoreRandomRuns(Situation situation) {
     simulate(situation, SEEDS / 4 + 1, SEEDS);
   }
 
