@@ -208,8 +208,8 @@ final class BloomChain {
   }
 
   /**
-   * Appends the next sub-filter, for when the last one is full. Returns 0 if the new sub-filter
-   * would be too large.
+   * Appends a sub-filter because the last one is full. Returns the chain's address, which may have
+   * changed, or 0 if the new sub-filter would be too large.
    */
   static long grow(SlabAllocator memory, long chain) {
     int last = filters(chain) - 1;

@@ -229,14 +229,14 @@ public final class BloomCommands implements CommandGroup {
   }
 
   /**
-   * Creates the filter for an add to a missing key, on a server that skipped unsupported filters
-   * while loading.
+   * Creates a filter when a command such as BF.ADD finds no key. Used on a server that skipped
+   * unsupported filters while loading.
    *
-   * <p>An add from the AOF or a master is refused, because the missing key may be one of the
-   * skipped filters. A new filter would lack the earlier items and give false negatives.
+   * <p>If the command comes from the AOF or a master, it is refused, because the missing key may be
+   * one of the skipped filters. A new filter would lack the earlier items and give false negatives.
    *
-   * <p>An add from a client is allowed. It is propagated with a BF.RESERVE before it, so that the
-   * key exists when the add is replayed.
+   * <p>If the command comes from a client, it is allowed. A BF.RESERVE is propagated before it, so
+   * that the key exists when the command is replayed.
    */
   private long createBesideSkipped(Call call) {
     if (call.isReplayed()) {

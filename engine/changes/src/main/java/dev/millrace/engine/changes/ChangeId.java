@@ -19,7 +19,10 @@ record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
 
   private static final Pattern FORM = Pattern.compile("(\\d{1,20})(?:-(\\d{1,20}))?");
 
-  /** The cap for parsed ID components. It can still be incremented without overflow. */
+  /**
+   * Larger numbers in an entry ID are reduced to this value when parsed, so that adding 1 cannot
+   * overflow.
+   */
   private static final BigInteger LARGEST = BigInteger.valueOf(Long.MAX_VALUE - 1);
 
   /**

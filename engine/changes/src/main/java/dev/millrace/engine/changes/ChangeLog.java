@@ -39,7 +39,8 @@ final class ChangeLog implements AutoCloseable {
   static final long NO_TRANSACTION = -1;
 
   /**
-   * A placeholder for the database number, used until the AOF is searched for the preceding SELECT.
+   * Means that the selected database is not known yet, because the AOF has not been searched for
+   * the preceding SELECT.
    */
   private static final int UNKNOWN = -2;
 
@@ -184,7 +185,7 @@ final class ChangeLog implements AutoCloseable {
     }
     SegmentPiece piece;
     do {
-      // Retry on null, which is returned briefly while the AOF moves on to a new segment.
+      // The source briefly returns null while the AOF switches to a new segment, so retry.
       piece = open.next(Math.min(CHUNK_BYTES, end - fed));
     } while (piece == null);
     int length = (int) piece.bytes();

@@ -30,7 +30,10 @@ import org.slf4j.LoggerFactory;
 final class ChangeStream implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
 
-  /** XINFO GROUPS computes a group's lag only if it is behind by at most this many bytes. */
+  /**
+   * Computing a consumer group's lag requires reading the AOF. So XINFO GROUPS reports the lag as
+   * unknown if the group is more than this many bytes behind.
+   */
   private static final long COUNTED_BYTES_MAX = 4 << 20;
 
   private final SegmentedLog log;
@@ -109,8 +112,8 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /**
-   * Records that all changes now in the AOF were written no later than now. Entries get their
-   * {@code time} field from these records.
+   * Records the AOF's end offset together with the current time. An entry's {@code time} field
+   * comes from these records, so it is an upper bound on the time of the write.
    */
   void noteTime() {
     times.note(log.writtenOffset(), System.currentTimeMillis());
@@ -157,7 +160,10 @@ final class ChangeStream implements AutoCloseable {
     }
   }
 
-  /** Takes over the master's state, which may be ahead of what this AOF has written so far. */
+  /**
+   * Replaces the local consumer group state with the master's. That state may refer to offsets that
+   * the local AOF has not reached yet.
+   */
   void restoreFromMaster(StreamState state) throws IOException {
     restore(state, validUpTo(state.history()));
   }
@@ -277,7 +283,10 @@ final class ChangeStream implements AutoCloseable {
         : group.last().firstAfter() - 1;
   }
 
-  /** Finds each consumer's next change in the AOF, and returns the lag of each consumer group. */
+  /**
+   * Returns the lag of each consumer group. First reads the AOF to find the next change after each
+   * consumer's position.
+   */
   List<Groups.Progress> refresh() throws IOException {
     snapshots.inspectOrigin();
     snapshots.yieldToVolume();

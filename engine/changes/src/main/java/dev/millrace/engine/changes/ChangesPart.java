@@ -33,7 +33,8 @@ public final class ChangesPart implements ServerPart {
 
   @Override
   public void prepare(Config config) throws IOException {
-    // An embedding application may not have declared the plugin directives.
+    // The field 'key' is null if an application embeds the server without declaring this plugin's
+    // directives.
     if (key == null || key.value().isEmpty()) {
       return;
     }

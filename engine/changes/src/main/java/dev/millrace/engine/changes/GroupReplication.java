@@ -22,8 +22,8 @@ final class GroupReplication {
   private static final long DELAY_MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
-   * The interval for resending the consumer groups. Needed because the master does not see
-   * sub-replicas attach.
+   * The consumer groups are resent at this interval, even if unchanged. A replica of a replica
+   * needs them too, but the master cannot see when one connects.
    */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -90,9 +90,10 @@ final class GroupReplication {
   }
 
   /**
-   * Whether the consumer groups may be appended to the replication stream. True only on a master to
-   * which a replica has connected since startup. A master without one may have restarted after a
-   * failover, and appending would make its stream diverge from the new master's.
+   * Whether the consumer groups may be appended to the replication stream. True only on a master,
+   * and only once a replica has connected since startup. Until then, this server may be a former
+   * master that restarted after a failover. Appending would make its stream diverge from the new
+   * master's.
    */
   private boolean isReplicating() {
     return server.role().link() == null && server.replication().replicas().haveComeBefore();

@@ -101,10 +101,11 @@ final class Groups implements AutoCloseable {
   }
 
   /**
-   * Makes the consumer groups forget all changes from offset {@code end} on. If a group has already
-   * read such a change, its last delivered ID is set to {@code to}. Pending entries for those
-   * changes are dropped.
+   * Rewinds the consumer groups, so that they forget all changes from an offset on. Pending entries
+   * for those changes are dropped.
    *
+   * @param end the first offset to forget
+   * @param to the new last delivered ID for each group that had read such a change
    * @return whether any group was rewound
    */
   boolean setBack(long end, ChangeId to) {
@@ -120,7 +121,10 @@ final class Groups implements AutoCloseable {
     return any;
   }
 
-  /** Removes snapshot entries from a group's pending list. The group must exist. */
+  /**
+   * Removes the entries of the initial snapshot from a consumer group's pending list. The group
+   * must exist.
+   */
   void dropPendingSnapshot(byte[] name) {
     dropPending(find(name), 0, 1);
   }

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Persists the consumer groups: a file with the {@link StreamState}, plus a {@link GroupsJournal}
- * of later updates. A journal record is either an XACK command, or a complete state as its only
- * argument.
+ * Persists the consumer groups in two files. One holds the {@link StreamState}, and the {@link
+ * GroupsJournal} holds the later updates. A journal record with a single element is a complete new
+ * state. Any other record is an XACK command.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -30,8 +30,9 @@ final class GroupsFile {
   private final GroupsJournal journal;
 
   /**
-   * Whether some entries were delivered to a consumer but are not yet saved as pending. They must
-   * be saved before an XACK is journaled, or replaying that XACK would find nothing to acknowledge.
+   * Whether some delivered entries are missing from the saved pending lists. If so, the state must
+   * be saved before the next XACK is written to the journal. Otherwise, after a restart, the
+   * replayed XACK would find nothing to acknowledge.
    */
   private boolean lacksDeliveries;
 

@@ -87,7 +87,7 @@ final class GroupsJournal {
     Files.deleteIfExists(path);
   }
 
-  /** Appends a record. A partly written record is overwritten by the next one. */
+  /** Appends a record. If the write fails partway, the next call overwrites the partial record. */
   void append(List<byte[]> words) throws IOException {
     int length = words.stream().mapToInt(word -> Integer.BYTES + word.length).sum();
     ByteBuffer record = ByteBuffer.allocate(HEADER_BYTES + length).position(HEADER_BYTES);

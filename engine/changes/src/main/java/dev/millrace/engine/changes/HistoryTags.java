@@ -21,8 +21,9 @@ final class HistoryTags {
   private static final int DIGITS = 10;
 
   /**
-   * A sequence part below this limit, as in the ID {@code 5000-0}, is not a tag. Such an ID gives
-   * only an offset, and is not checked against the replication history.
+   * If the second number of an entry ID is below this limit, as in {@code 5000-0}, it does not
+   * stand for a replication ID. Such an entry ID gives only an offset, and is not checked against
+   * the replication history.
    */
   private static final long UNTAGGED_MAX = 1000;
 
@@ -55,9 +56,11 @@ final class HistoryTags {
   }
 
   /**
-   * Tells where an ID with this sequence part sorts, relative to the entry at the same offset. The
-   * result is negative before the entry, 0 at the entry, and positive after it. For example, it is
-   * 1 if a client has added 1 to the entry's ID.
+   * Compares an ID sent by a client with the real ID of the entry at the same offset. Returns -1 if
+   * the client's ID sorts before the entry, 0 if it identifies the entry, and 1 or more if it sorts
+   * after. The IDs differ, for example, when a client adds 1 to an ID to get the next page.
+   *
+   * @param sequence the second number of the client's ID
    */
   static long distanceFromTag(long sequence) {
     return isTagged(sequence) ? ((sequence + 1) & 3) - 1 : sequence == 0 ? 0 : 1;
@@ -83,20 +86,20 @@ final class HistoryTags {
   }
 
   /**
-   * Returns the ID just before an offset. Reading after that ID yields the changes from the offset
-   * on, without a snapshot.
+   * Returns the entry ID to pass to XREAD to get the changes from this offset on. Unlike ID 0, this
+   * ID never makes the consumer read the initial snapshot.
    */
   ChangeId before(long offset) {
-    // At the very start of the stream, use the ID 1-0. That skips nothing, because no change begins
-    // at offset 0 or 1. The ID has no tag, because the server forgets a replication ID that had no
-    // writes, and would then reject its tag.
+    // At the very start of the stream, use the ID 1-0. Reading after it skips nothing, because no
+    // change begins at offset 0 or 1. Do not tag this ID with the replication ID. The server
+    // forgets a replication ID that had no writes, and would then reject the tagged ID.
     return offset <= 2 ? new ChangeId(1, 0) : new ChangeId(offset - 1, tagAt(offset - 1));
   }
 
   /**
-   * The ID of the entry that marks the end of a snapshot. Unlike the result of {@link #before}, it
-   * is always tagged with the replication ID. Two unrelated replication histories can have
-   * different data even at offset 0.
+   * Returns the ID of the entry that marks the end of a snapshot. Unlike {@link #before}, this
+   * method tags the ID with the replication ID even at offset 0. The tag is needed because two
+   * unrelated replication histories can start with different data.
    */
   ChangeId endOfSnapshot(long offset) {
     long last = before(offset).offset();

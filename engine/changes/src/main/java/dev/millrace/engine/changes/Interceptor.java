@@ -167,7 +167,10 @@ final class Interceptor {
     return true;
   }
 
-  /** The argument of XREAD or XREADGROUP that names the change stream; 0 if none does. */
+  /**
+   * Returns the index of the XREAD or XREADGROUP argument that names the change stream, or 0 if
+   * there is none.
+   */
   private int amongStreams(Call call) {
     int first = 1;
     while (first < call.argc() && !call.is(first, STREAMS)) {

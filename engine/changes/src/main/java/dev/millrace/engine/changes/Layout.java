@@ -30,16 +30,16 @@ final class Layout implements AutoCloseable {
   static final long BYTES_MAX = 16 << 20;
 
   /**
-   * How far back a search for the newest changes first reads. Each retry multiplies the distance by
-   * {@link #LOOK_BACK_GROWTH}.
+   * To find the newest changes, the search first reads this many bytes before the end. If it finds
+   * too few, it multiplies the distance by {@link #LOOK_BACK_GROWTH} and retries.
    */
   private static final long LOOK_BACK_BYTES = 64 << 10;
 
   private static final int LOOK_BACK_GROWTH = 8;
 
   /**
-   * MIGRATE sends this command to the target node in a cluster. The change is therefore marked as
-   * part of a slot migration, even if it has no {@link MigrationLabel}.
+   * In a cluster, MIGRATE sends this command to the target node. So the change stream reports the
+   * command as part of a slot migration, even without a {@link MigrationLabel}.
    */
   private static final byte[] RESTORE_ASKING = Words.bytes("restore-asking");
 
@@ -53,8 +53,8 @@ final class Layout implements AutoCloseable {
   private final LongSupplier stream;
 
   /**
-   * The cache holds all changes from this offset up to {@link #readTo}. The value is {@code
-   * Long.MAX_VALUE} if the cached entries are not such a contiguous range.
+   * The start offset of the cache, which holds every change from there up to {@link #readTo}.
+   * {@code Long.MAX_VALUE} means that the cache holds no such contiguous range.
    */
   private long from = Long.MAX_VALUE;
 
@@ -134,11 +134,12 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Loads changes from the AOF into the stream, starting at offset {@code wanted}.
+   * Loads changes from the AOF into the in-memory stream.
    *
+   * @param wanted the first offset to include
    * @param last the last offset to include
    * @param count the number of changes requested; 0 for all
-   * @return false if the range exceeds {@link #ENTRIES_MAX} or {@link #BYTES_MAX}
+   * @return false if loading stopped early at {@link #ENTRIES_MAX} or {@link #BYTES_MAX}
    */
   boolean layFrom(long wanted, long last, long count) throws IOException {
     // Clamp to the AOF's start, so that cached entries from a deleted segment are not served.
@@ -160,8 +161,8 @@ final class Layout implements AutoCloseable {
 
   private boolean fill(long last, long count) throws IOException {
     long enough = enough(count);
-    // Apply the byte limit to the changes loaded, not to the AOF bytes read. Otherwise skipped
-    // commands such as PUBLISH would use up the limit and shorten the reply.
+    // Count only the loaded changes toward BYTES_MAX. The AOF also holds commands that consumers
+    // never see, such as PUBLISH, and those must not shorten the reply.
     laidBytes = 0;
     long end = end();
     while (length() < enough && changes.next() <= last && laidBytes < BYTES_MAX) {
@@ -344,9 +345,9 @@ final class Layout implements AutoCloseable {
     changes.seek(offset);
     boolean more = true;
     while (more && changes.next() <= offset) {
-      // Read everything that is written, even if it is not fsynced. After a failover, the new
-      // master may not have fsynced a change that is already pending in a consumer group. If the
-      // change were left out, it would be reported as deleted.
+      // Read past the fsynced offset, up to the end of the written AOF. After a failover, a
+      // consumer group may have a pending entry that the new master has not fsynced yet. If that
+      // entry were not loaded, the consumer would be told that it was deleted.
       more = changes.read(log.writtenOffset(), wanted);
     }
     return changes.next();

@@ -24,8 +24,8 @@ final class Preparation {
   private static final long PENDING_MAX = 1_000_000;
 
   /**
-   * If a read ends within this many bytes of the AOF's end, the consumer may be about to catch up.
-   * Its position is then recorded in {@link QuietRanges}.
+   * A consumer counts as nearly caught up if its read ends within this many bytes of the AOF's end.
+   * Only then does the read record the consumer's position in {@link QuietRanges}.
    */
   private static final long NEAR_END_BYTES = 1 << 20;
 
@@ -95,8 +95,8 @@ final class Preparation {
     if (id != null) {
       tags.requireReached(id, end);
       layAfter(id, "the ID");
-      // The stream now holds only the entries after the requested ID. Replace that ID with 0-0, so
-      // that XREAD starts at the first of them.
+      // Only the entries after the requested ID were loaded into the in-memory stream. So change
+      // the ID to 0-0, which makes XREAD read that stream from its start.
       arguments.set(index, Words.bytes(ChangeId.BEGINNING));
     } else if (Words.at(arguments, index).equals("+")) {
       boolean _ = layout.layLast(0, Long.MAX_VALUE, 1);

@@ -55,7 +55,10 @@ final class Question implements Client.Blocker {
     clients.block(client, this, 0);
   }
 
-  /** Sets a check that runs before the reply is sent, and may return an error to send instead. */
+  /**
+   * Sets a check to run just before the reply is sent. If the check returns an error, the client
+   * gets that error instead of the reply.
+   */
   void checkBeforeAnswer(Supplier<@Nullable String> check) {
     denial = check;
   }

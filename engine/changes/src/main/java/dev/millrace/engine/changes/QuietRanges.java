@@ -11,11 +11,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tracks "quiet" ranges of the replication stream, which contain no changes: only PINGs, for
- * example. Each range starts at a consumer's position.
+ * Tracks "quiet" ranges of the replication stream. A quiet range starts at a consumer's position
+ * and contains no data changes. It may contain PINGs, for example.
  *
- * <p>A consumer's position does not advance while there are no changes, so the AOF segment at that
- * position may get deleted. The quiet range then proves that the consumer has missed nothing.
+ * <p>While no data changes, the consumer's position stays the same, but the AOF keeps growing. The
+ * segment at that position may eventually be deleted. The quiet range then proves that the consumer
+ * has missed nothing.
  *
  * <p>Holds at most {@value #RANGES_MAX} ranges, plus one per consumer group (law L7).
  *
@@ -90,9 +91,9 @@ final class QuietRanges {
         continue;
       }
       until = finished.contains(from) ? until : advance(from, until);
-      // Keep a range in three cases: it can still grow, it crosses into another segment, or it
-      // contains a consumer group's position. The second case lets a consumer continue after the
-      // segment at its position is deleted.
+      // Keep a range if it can still grow, or if it contains a consumer group's position. Also keep
+      // it if it extends into a later segment: a consumer needs that range to continue once the
+      // earlier segment is deleted.
       boolean needed =
           !finished.contains(from)
               || !starts.subSet(from, false, until, true).isEmpty()
@@ -119,7 +120,7 @@ final class QuietRanges {
     return until;
   }
 
-  /** Whether the last {@link #refresh} found no change after a position. */
+  /** Whether a consumer at this position has read all changes, as of the last {@link #refresh}. */
   boolean isCaughtUp(long position) {
     Map.Entry<Long, Long> range = ranges.floorEntry(position);
     return range != null && range.getValue() > position && !finished.contains(range.getKey());

@@ -42,19 +42,19 @@ final class Reader implements AutoCloseable {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Consumers normally see a change only once it is fsynced, so a blocked consumer requests an
-   * early fsync. If more than this many bytes are unsynced, the write load is heavy, and the
-   * consumer waits for the regular fsync of {@code appendfsync} instead.
+   * Consumers normally see a change only once it is fsynced, so a blocked consumer triggers an
+   * early fsync. The early fsync is skipped under heavy writes, meaning that more than this many
+   * bytes are not fsynced yet. The consumer then waits for the regular fsync.
    */
   private static final long EARLY_FSYNC_BYTES_MAX = 1 << 20;
 
   /**
-   * Limits the time spent on saving or refreshing the consumer groups. If that work took time T,
-   * the thread waits at least this many times T before repeating it.
+   * Limits the time spent on saving or refreshing the consumer groups. The pause before the next
+   * run is at least the last run's duration multiplied by this factor.
    */
   private static final int SAVING_PARTS = 10;
 
-  /** The minimum interval between refreshes of the readers' positions. */
+  /** The minimum interval between two updates of the consumers' positions and lag. */
   private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The result of trying to serve a request. */
@@ -80,8 +80,9 @@ final class Reader implements AutoCloseable {
   private @Nullable ReplicationHistory formerHistory;
 
   /**
-   * Consumer group state that was received from the master but is not applied yet. The state's
-   * offsets belong to a replication ID, so it waits until the local AOF has recorded that ID.
+   * Consumer group state that was received from the master but is not applied yet. Its offsets are
+   * valid only under one replication ID, so the state is applied once the local AOF has recorded
+   * that ID.
    */
   private @Nullable StreamState fromMaster;
 
@@ -93,8 +94,8 @@ final class Reader implements AutoCloseable {
 
   /**
    * The time spent reading since the last throttling pause. {@link WritersFirst} computes the next
-   * pause from this time and from {@link #keptBytes}, the AOF retention limit of the last consumer
-   * served.
+   * pause from this time and from {@link #keptBytes}. That field holds how much of the AOF may be
+   * retained for the consumer that was served last.
    */
   private long readNanos;
 
@@ -128,8 +129,8 @@ final class Reader implements AutoCloseable {
   }
 
   /**
-   * Starts the thread. Until the consumer groups are loaded, retains as much of the AOF as {@code
-   * change-stream-retention} allows.
+   * Starts the thread. The consumer groups are not loaded yet, so their positions are unknown.
+   * Meanwhile, the AOF keeps as much data as {@code change-stream-retention} allows.
    */
   void start() {
     SegmentedLog log = server.replication().log().log();
@@ -187,8 +188,8 @@ final class Reader implements AutoCloseable {
           () -> closed);
       readNanos = 0;
     }
-    // Recheck before parking, because the throttling sleep may have consumed a wake-up from ask()
-    // or close().
+    // Check for work before parking. If ask() or close() unparked this thread during the sleep
+    // above, that wake-up is already used up.
     if (requests.isEmpty() && !closed) {
       long idle = session != null && session.hasGroups() ? REFRESH_NANOS : IDLE_NANOS;
       LockSupport.parkNanos(this, waiting.isEmpty() ? idle : POLL_NANOS);
@@ -254,7 +255,8 @@ final class Reader implements AutoCloseable {
       throw e;
     }
     session = opened;
-    // Force a retry of blocked requests, because their IDs may be invalid in the new history.
+    // Run the blocked requests again, because their entry IDs may be invalid in the new replication
+    // history.
     seenEnd = -1;
     if (before != null) {
       formerHistory = before.tags().history();

@@ -20,7 +20,10 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>Owned by: the thread {@code changes}.
  */
 final class Snapshot implements AutoCloseable {
-  /** The size of the header before each command in the file: file position, length and database. */
+  /**
+   * The size of the header before each command in the file. The header holds its own file position,
+   * the command's length, and the database number.
+   */
   static final int HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
   private static final int POSITION_BITS = 42;
@@ -100,7 +103,10 @@ final class Snapshot implements AutoCloseable {
     return sequence + HEADER_BYTES + header.getLong(Long.BYTES);
   }
 
-  /** Reads an existing entry, and returns the sequence number of the next. */
+  /**
+   * Reads the entry with this sequence number, which must exist. Returns the next entry's sequence
+   * number.
+   */
   long read(long sequence, Target target) throws IOException {
     long next = after(sequence);
     int database = header.getInt(2 * Long.BYTES);

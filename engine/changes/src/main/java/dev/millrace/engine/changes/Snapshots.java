@@ -44,7 +44,10 @@ final class Snapshots implements AutoCloseable {
    */
   private static final int NICE = 10;
 
-  /** A base RDB larger than this is assumed to contain keys, without being read. */
+  /**
+   * To find out whether a base RDB is empty, it is read only if it has at most this size. A larger
+   * file is assumed to contain keys.
+   */
   private static final long EMPTY_BASE_BYTES_MAX = 1024;
 
   /** The snapshot is being built: run the request again later. */
@@ -77,9 +80,9 @@ final class Snapshots implements AutoCloseable {
   }
 
   /**
-   * Determines whether the dataset was empty at offset 0, in which case consumers need no snapshot.
-   * The answer is remembered, because it cannot be read from the AOF once the first base RDB has
-   * been replaced.
+   * Determines whether the dataset was empty at offset 0. If so, a consumer can rebuild the dataset
+   * from the changes alone, and needs no snapshot. The result is stored, because it comes from the
+   * AOF's first base RDB, which is replaced later.
    */
   void inspectOrigin() throws IOException {
     List<BaseInfo> bases = log.bases();
@@ -166,8 +169,9 @@ final class Snapshots implements AutoCloseable {
   }
 
   /**
-   * Converts a base RDB into a snapshot file, and returns {@link SnapshotWriter#copies}. Any
-   * thread.
+   * Converts a base RDB into a snapshot file. Any thread.
+   *
+   * @return the hash slots whose keys belong to another shard; see {@link SnapshotWriter#copies}
    */
   private BitSet convert(BaseInfo base, FileChannel file) throws IOException {
     try (FileChannel source = FileChannel.open(base.path());

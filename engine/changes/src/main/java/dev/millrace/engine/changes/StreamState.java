@@ -9,8 +9,9 @@ import java.util.List;
  * The part of the change stream's state that is not in the AOF. It is saved to a file and sent to
  * replicas.
  *
- * <p>The encoding is a text header line followed by the consumer groups. The current header, format
- * 2, holds the first three components. The older format 1 holds only the replication ID.
+ * <p>The encoding is a text header line followed by the consumer groups. In the current format 2,
+ * the header holds all other fields of this record. In the older format 1, it holds only the
+ * replication ID.
  *
  * @param history the replication ID that the offsets belong to
  * @param origin whether the dataset is known to have been empty at offset 0

@@ -12,8 +12,9 @@ import java.util.function.DoubleSupplier;
  */
 final class WritersFirst {
   /**
-   * While consumers are throttled, serving them may use 1 / PART of the CPU time of all cores. The
-   * share is this small because the consumers also need CPU time to process what they read.
+   * While throttling is on, the change stream may use the total CPU time of all cores divided by
+   * this number. The share is this small because the consumers also need CPU time to process what
+   * they read.
    */
   private static final int PART = 128;
 
@@ -49,12 +50,12 @@ final class WritersFirst {
   }
 
   /**
-   * Returns how long to pause after a read.
+   * Returns how long to pause after serving a consumer's read.
    *
    * @param workedNanos the duration of the read
-   * @param offset the current stream offset
-   * @param behindBytes the reader's lag
-   * @param keptBytes the retention limit for that reader
+   * @param offset the current replication offset
+   * @param behindBytes the consumer's lag
+   * @param keptBytes how much of the AOF may be retained for that consumer
    */
   long pauseNanos(long workedNanos, long nowNanos, long offset, long behindBytes, long keptBytes) {
     if (nowNanos - sampledNanos >= SAMPLE_NANOS) {

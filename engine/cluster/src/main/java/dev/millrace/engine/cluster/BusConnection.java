@@ -32,8 +32,8 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
     /**
      * Called for each received packet.
      *
-     * @param taken must be run once the packet is handled, because reading stops while too many
-     *     packets are unhandled
+     * @param taken a callback that the listener must run once it has handled the packet. The
+     *     connection stops reading while too many packets are unhandled.
      */
     void received(Packet packet, Runnable taken);
 

@@ -205,8 +205,8 @@ final class ClusterNode implements Membership, AutoCloseable {
   }
 
   /**
-   * Returns the check that a replica runs on its master. With consensus there is none, because that
-   * plugin chooses and verifies the master.
+   * Returns the check with which a replica verifies its master before syncing. If the consensus
+   * plugin is on, no check is needed, because that plugin chooses and verifies the master.
    */
   MasterCheck masterCheck() {
     return config.consensus.isOn() ? MasterCheck.NONE : new MasterGuard(cluster, server());

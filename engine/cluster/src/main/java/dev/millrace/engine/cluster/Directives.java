@@ -77,8 +77,8 @@ record Directives(Config config) implements Settings {
   }
 
   /**
-   * The maximum heap memory for the send queue of one cluster bus link. All queues together use
-   * about the same amount, because a PUBLISH packet is stored once and shared by all links.
+   * The maximum heap memory for the send queue of one cluster bus link. More links need little
+   * extra memory, because all queues share a single copy of each PUBLISH packet.
    */
   @Override
   public long queuedBytesMax() {

@@ -29,8 +29,8 @@ final class ElectedRole implements ShardRole {
   private static final Logger LOG = LoggerFactory.getLogger(ElectedRole.class);
 
   /**
-   * A warning is logged if the leader or a follower is still unknown to the cluster after this many
-   * periodic checks, which take about ten seconds.
+   * How many periodic checks (about ten seconds) a consensus leader or follower may remain unknown
+   * to the cluster before a warning is logged.
    */
   private static final int CALLS_BEFORE_WARNING = 100;
 
@@ -56,8 +56,9 @@ final class ElectedRole implements ShardRole {
     if (self.isReplica()) {
       change(() -> cluster.changes().failover(Failover.TAKEN));
     } else if (!self.hasSlots()) {
-      // This node leads but has no slots. It may have been elected before it met the former leader
-      // on the cluster bus. Find that node now, and take over its slots.
+      // This node is the consensus leader but owns no slots. It may have been elected before it
+      // knew the former leader as a cluster node. Look for the former leader now, and take over its
+      // slots.
       for (Node node : cluster.nodes().all()) {
         if (node.hasSlots() && addressesOf(node).map(ReplicaOf::text).anyMatch(members::contains)) {
           change(() -> cluster.changes().succeed(node));
@@ -79,8 +80,9 @@ final class ElectedRole implements ShardRole {
         return;
       }
     }
-    // The leader is not among the known cluster nodes. That is normal while this node knows no
-    // other node: the leader sends it a MEET once the leader itself has joined a cluster.
+    // The leader is not among the known cluster nodes. Do not warn if this node knows no other node
+    // yet. It is then still waiting for a MEET, which the leader sends only after joining a cluster
+    // itself.
     if (self.isMaster() && !isAlone() && ++callsWithoutLeader == CALLS_BEFORE_WARNING) {
       LOG.warn(
           "The cluster does not know this node as a replica of its leader {}: run CLUSTER MEET for"
@@ -91,10 +93,10 @@ final class ElectedRole implements ShardRole {
   }
 
   /**
-   * Returns the description that this node sends to its leader, which starts with the node ID. If
-   * this node knows no other node, it adds its address, so that the leader can send it a MEET.
-   * Otherwise it omits the address, because it is already in a cluster, and a MEET could merge two
-   * clusters.
+   * Returns the text with which this follower identifies itself to its leader. The text starts with
+   * the cluster node ID. A follower that knows no other node adds its address, so that the leader
+   * can send it a MEET. A follower that is already in a cluster omits the address, because a MEET
+   * could merge two clusters.
    */
   @Override
   public String describe() {
@@ -110,8 +112,8 @@ final class ElectedRole implements ShardRole {
   @Override
   public void invite(String follower, List<String> hosts) {
     String[] parts = follower.split(",", -1);
-    // Send a follower no MEET until this node is part of a cluster. redis-cli --cluster create
-    // would reject this node if it already knew another node.
+    // Do not send MEET to a follower until this leader has joined a cluster. The reason is that
+    // redis-cli --cluster create rejects a node that already knows another node.
     boolean isInCluster = cluster.nodes().self().hasSlots() || !isAlone();
     if (!isInCluster || cluster.nodes().find(parts[0]) != null) {
       return;

@@ -34,10 +34,11 @@ final class KeySlots implements SlotFinder {
   private int absent;
 
   /**
-   * Inspects a request's keys.
+   * Finds the hash slot of a request's keys.
    *
    * @param keys the database in which to check that the keys exist, or null to skip the check
-   * @return the slot, {@link #NONE} or {@link #SEVERAL}
+   * @return the slot; {@link #NONE} if there are no keys, or {@link #SEVERAL} if they are in
+   *     different slots
    */
   int look(Client client, Request request, Command command, @Nullable Database keys) {
     database = keys;

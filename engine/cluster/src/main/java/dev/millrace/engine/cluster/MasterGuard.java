@@ -31,17 +31,17 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
   private static final Pattern KEYS = Pattern.compile("db0:keys=(\\d{1,18})");
 
   /**
-   * The state that this replica has replicated from its master.
+   * A summary of the data that this replica holds, for comparison with its master.
    *
-   * @param keys the number of keys in the master's slots
+   * @param keys how many keys this replica has in the master's slots
    */
   record Held(
       String masterId, boolean hasSlots, ReplicationHistory history, long offset, long keys) {
     /**
-     * Determines whether the master has lost data, normally by comparing replication offsets. That
-     * needs a common replication history, but stock Redis starts a new history after loading its
-     * AOF. Without a common history, the master counts as emptied if it has fewer than half as many
-     * keys as this replica.
+     * Determines whether the master has lost data. If the master and this replica share a
+     * replication history, their offsets are compared. They may share none, because stock Redis
+     * starts a new history after loading its AOF. The key counts are then compared instead: the
+     * master counts as emptied if it has fewer than half as many keys as this replica.
      */
     Finding compare(MasterHistory master, long masterKeys) {
       if (master.isReplica()) {

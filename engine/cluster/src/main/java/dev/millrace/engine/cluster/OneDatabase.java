@@ -99,8 +99,8 @@ final class OneDatabase {
   }
 
   /**
-   * Whether a SORT pattern cannot reach another slot. True if the pattern has no wildcard, or if a
-   * hash tag before the wildcard maps to the sorted key's slot.
+   * Whether a BY or GET pattern of SORT can refer only to keys in the slot of the key being sorted.
+   * True if the pattern has no wildcard, or if a hash tag before the wildcard maps to that slot.
    */
   private static boolean staysInSlot(Request request, int argument) {
     String pattern = request.text(argument);

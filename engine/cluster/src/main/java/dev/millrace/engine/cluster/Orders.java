@@ -55,7 +55,10 @@ final class Orders {
     };
   }
 
-  /** Wraps a change so that OK is sent once the change is on disk. */
+  /**
+   * Wraps a handler that changes the cluster configuration. The wrapper replies OK once the change
+   * is on disk.
+   */
   CommandHandler does(CommandHandler change) {
     return call -> {
       change.run(call);

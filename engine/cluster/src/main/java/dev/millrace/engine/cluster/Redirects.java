@@ -120,8 +120,9 @@ final class Redirects implements SlotCheck {
   }
 
   /**
-   * Whether a request for node-local data, such as the change stream, is served here. Such a
-   * request is never redirected to another shard, but a replica may redirect it to its own master.
+   * Whether this node serves a request without redirecting it, because it asks for node-local data
+   * such as the change stream. Such a request is never redirected to another shard, but a replica
+   * may redirect it to its own master.
    */
   private boolean isAnsweredHere(Client client, Request request, Command command) {
     if (!nodeLocal.test(request, command)) {
@@ -212,16 +213,16 @@ final class Redirects implements SlotCheck {
   }
 
   /**
-   * The slots in which this replica has served linearizable reads. Returns the live set, which the
-   * caller clears after reading it.
+   * Returns the slots in which this replica has served linearizable reads. The set is not a copy:
+   * the caller clears it after reading it.
    */
   BitSet readAsReplica() {
     return readAsReplica;
   }
 
   /**
-   * Whether the transaction publishes to a shard channel, and may therefore run on a replica
-   * without READONLY. Redis allows that since 7.4.
+   * Whether the transaction publishes to a shard channel. Since Redis 7.4, a replica may run such a
+   * transaction even if the client has not sent READONLY.
    */
   private boolean publishesInExec() {
     return keys.namesChannels() && !version.isRedis70();

@@ -38,10 +38,10 @@ final class ServerHost implements Host {
   private Consumer<BitSet> whenLeft = gone -> {};
 
   /**
-   * Completes the wiring once the server exists.
+   * Connects this host to the server, once the server exists.
    *
-   * @param others tracks local copies of other masters' keys
-   * @param left notified of slots that have left this shard
+   * @param others tracks the keys that are stored on this node but belong to other masters
+   * @param left called with the slots that this shard no longer owns
    */
   void settle(PartContext server, Copies others, Consumer<BitSet> left) {
     context = server;
@@ -137,8 +137,8 @@ final class ServerHost implements Host {
 
   @Override
   public long keys() {
-    // A consensus follower has no keys of its own, so report 0. It replicates its leader's keys
-    // even while the cluster still regards it as a master.
+    // Report 0 on a consensus follower, because its keys are only replicated from its leader. A
+    // follower can have such keys while the cluster still regards it as a master.
     boolean hasOwn = !isLedByVoters() || server().role().link() == null;
     return hasOwn ? server().keyspace().slots().keys() : 0;
   }
@@ -159,8 +159,9 @@ final class ServerHost implements Host {
   }
 
   /**
-   * Marks the keys of lost slots as {@link Copies}, to be deleted later. Whole slot ranges are
-   * marked, so that few marker keys are needed.
+   * Handles the slots that this node no longer owns: marks their keys as {@link Copies}, to be
+   * deleted later. The marks are themselves stored as keys, so whole slot ranges are marked to keep
+   * their number small.
    */
   private void markLost() {
     BitSet copied = new BitSet();
@@ -193,8 +194,8 @@ final class ServerHost implements Host {
   @Override
   public void leftShard(int slot) {
     if (left.isEmpty() && context != null) {
-      // Schedule the task only for the first slot. It handles all slots that have left by the time
-      // it runs.
+      // Schedule only one notification task at a time. That task covers every slot that leaves this
+      // shard before it runs.
       server().executor().execute(this::notifyListeners);
     }
     left.set(slot);

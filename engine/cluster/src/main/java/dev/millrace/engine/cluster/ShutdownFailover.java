@@ -31,8 +31,8 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * How many times to check whether the replica has taken over. The checks last slightly longer
-   * than the manual failover timeout.
+   * How many times to check whether the replica has taken over. The total wait is slightly longer
+   * than the timeout of a manual failover.
    */
   private static final int POLLS = 120;
 

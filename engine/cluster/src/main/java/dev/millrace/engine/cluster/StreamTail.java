@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: the master-link thread.
  */
 final class StreamTail {
-  /** The longest range to inspect: half a day of PINGs at the default period. */
+  /**
+   * The maximum number of bytes to inspect. At the default PING interval, an idle master writes
+   * about this much in half a day.
+   */
   private static final int BYTES_MAX = 64 << 10;
 
   private static final String PING = "*1\r\n$4\r\nPING\r\n";

@@ -83,7 +83,11 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** Locks the first replica-only AOF directory that no other server is using. */
+  /**
+   * Locks and returns a directory for an AOF that only serves replicas. Tries the suffixes {@code
+   * -replicas}, {@code -replicas-2} and so on, until it finds a directory that no other server
+   * uses.
+   */
   synchronized Path ownForReplicas(Path logDirectory) throws IOException {
     for (int number = 1; ; number++) {
       String numbered = REPLICAS + (number == 1 ? "" : "-" + number);

@@ -69,9 +69,9 @@ public final class LogKeeper implements KeptLog {
   private LogState settled = LogState.OFF;
 
   /**
-   * The offset at which the old AOF ended, while a full sync or rollback replaces it. No higher
-   * offset is reported as written or fsynced meanwhile, because the new AOF's offsets say nothing
-   * about writes to the old one.
+   * While a full sync or rollback replaces the AOF, this field holds the old AOF's end offset. It
+   * caps the offsets that are reported as written or fsynced. Without the cap, a high offset in the
+   * new AOF would make writes to the old AOF look durable.
    */
   private long switchedAt = Long.MAX_VALUE;
 
@@ -187,8 +187,8 @@ public final class LogKeeper implements KeptLog {
   }
 
   /**
-   * The offset up to which the AOF is fsynced, so that replies that wait for an fsync may be sent.
-   * It is unlimited if the AOF only serves replicas.
+   * Returns the offset up to which the AOF is fsynced. Replies that need an fsync wait for this
+   * offset. Returns {@link Long#MAX_VALUE} if the AOF only serves replicas.
    */
   long acknowledgeableOffset() {
     return purpose == Purpose.REPLICAS
@@ -197,8 +197,9 @@ public final class LogKeeper implements KeptLog {
   }
 
   /**
-   * The offset up to which the AOF is written, so that the writes survive a process crash. It is
-   * unlimited if a restart would not load the AOF, because there is then nothing to wait for.
+   * Returns the offset up to which writes are in the AOF, and thus survive a process crash. If a
+   * restart would not load the AOF, returns {@link Long#MAX_VALUE}, so that no reply waits for the
+   * AOF.
    */
   long crashSafeOffset() {
     return isReadAtStart() ? Math.min(disk.require().writtenOffset(), switchedAt) : Long.MAX_VALUE;
@@ -249,15 +250,16 @@ public final class LogKeeper implements KeptLog {
   }
 
   /**
-   * Whether the AOF allows a rollback. It must be persistent and still being written, because a
-   * rollback keeps the discarded writes in the AOF directory.
+   * Whether a rollback is possible. A rollback saves the discarded writes in the AOF directory, so
+   * it needs an AOF that is kept across restarts and is still being written.
    */
   public boolean mayRollBack() {
     return isForRestart() && state.hasJournal();
   }
 
   /**
-   * Whether {@code known} (null for none) is still the current AOF and no change is in progress.
+   * Whether the given AOF is still the current one, and is not being replaced. Null stands for
+   * having no AOF.
    */
   public boolean isStill(@Nullable SegmentedLog known) {
     return disk.log() == known && !state.isChanging();
@@ -280,7 +282,10 @@ public final class LogKeeper implements KeptLog {
     return disk.bytesToRead(stream.offset());
   }
 
-  /** The segment size limit; 0 if no AOF writer is running to open the next segment. */
+  /**
+   * Returns the size at which a segment is ended. Returns 0 (no limit) while the AOF writer is
+   * stopped, because only the writer can open the next segment.
+   */
   long segmentBytes() {
     long set = state.hasJournal() ? config.persistence.aofSegmentSize.value() : 0;
     return set > 0 && disk.require().isInMemory() ? Math.min(set, MEMORY_SEGMENT_BYTES_MAX) : set;
@@ -304,8 +309,8 @@ public final class LogKeeper implements KeptLog {
   }
 
   /**
-   * Starts replacing the AOF by ending the current segment (step 1 in the class comment). Call only
-   * between commands or transactions.
+   * Starts replacing the AOF, and ends the current segment (step 1 in the class comment). Call only
+   * between commands, outside a transaction.
    */
   Change begin(LogState through, Purpose next, String reason) {
     flushEffects.run();
@@ -356,14 +361,14 @@ public final class LogKeeper implements KeptLog {
     }
 
     /**
-     * Whether the old AOF contains the replication stream up to its end. May be called from any
+     * Whether the old AOF's writer wrote all pending data before it stopped. May be called from any
      * thread.
      */
     public boolean isFormerComplete() {
       return before.hasJournal() && disk.state() == JournalState.STOPPED;
     }
 
-    /** Whether all consumers have reached the end of the stream. */
+    /** Whether the journal and feeder threads have processed the whole replication stream. */
     public boolean isDrained() {
       return stream.isDrained();
     }
@@ -410,7 +415,10 @@ public final class LogKeeper implements KeptLog {
       settle(purposeBefore, hasFailed() ? LogState.FAILED : LogState.DETACHED, reason);
     }
 
-    /** Fails the change: the new AOF could not be created, and the old one may be lost. */
+    /**
+     * Ends the replacement with a failure: the new AOF could not be created, and the old one may be
+     * lost.
+     */
     public void failed(String cause) {
       settle(purposeBefore, LogState.FAILED, cause);
     }

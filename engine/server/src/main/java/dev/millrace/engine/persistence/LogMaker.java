@@ -54,7 +54,10 @@ final class LogMaker {
     this.executor = executor;
   }
 
-  /** Sets the callback that disconnects replicas when they block the replacement of the AOF. */
+  /**
+   * Sets the callback that disconnects replicas. An AOF cannot be replaced while replicas are
+   * reading it.
+   */
   void dismissReadersBy(Runnable dismissal) {
     dismissReaders = dismissal;
   }
@@ -94,8 +97,9 @@ final class LogMaker {
       Change change, Purpose purpose, LogPlaces.Beginning here, boolean isOnDisk) {
     while (!change.hasJournalEnded()) {
       if (disk.state().isWaiting()) {
-        // The old AOF is waiting for the disk, so abandon its unwritten bytes. That AOF only serves
-        // replicas, and a restart does not need it.
+        // The old AOF's writer is waiting for the disk. Make it discard its unwritten bytes and
+        // stop. This is safe because the old AOF only serves replicas, so a restart does not need
+        // it.
         disk.giveUp();
       }
       environment.parkNanos(POLL_NANOS);
@@ -161,13 +165,16 @@ final class LogMaker {
         });
   }
 
-  /** Installs the draft snapshot as the new AOF. Runs on the snapshot thread. */
+  /**
+   * Replaces the AOF's contents with the snapshot that was just written. Runs on the snapshot
+   * thread.
+   */
   private void replace(SegmentedLog log, Change change, BaseDraft draft, ReplicationHistory history)
       throws IOException {
     while (!change.hasJournalEnded()) {
       if (disk.state().isWaiting()) {
-        // The old AOF is waiting for the disk, and the new snapshot may occupy the very space that
-        // it needs. Fail, because the wait might never end.
+        // The old AOF's writer is waiting for the disk. It might wait forever, because the new
+        // snapshot may have used up the free space. So fail instead of waiting for the writer.
         throw new IOException("cannot finish writing the previous AOF: " + disk.state());
       }
       environment.parkNanos(POLL_NANOS);

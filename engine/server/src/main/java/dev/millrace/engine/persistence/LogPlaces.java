@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the location of an AOF created at runtime. An AOF that restarts will load uses the
- * configured directory. A replica-only AOF uses a sibling directory, or memory if no file can be
- * written.
+ * Chooses where to put an AOF that is created at runtime. A persistent AOF goes in the configured
+ * directory, where a restart finds it. An AOF that only serves replicas goes in a sibling
+ * directory, or in memory if no file can be written.
  *
  * <p>Threads: any thread that may do I/O, one at a time. {@link #at} runs on the executor.
  */
@@ -32,7 +32,8 @@ final class LogPlaces {
   private final LogDirectories directories;
   private final Supplier<ReplicationHistory> history;
 
-  // Written by the thread that creates an AOF, read by the thread that creates the next one.
+  // The directory of the AOF that only serves replicas, if any. Volatile, because one thread
+  // creates that AOF and another replaces it.
   private volatile @Nullable Path ofReplicas;
 
   /**
@@ -63,7 +64,10 @@ final class LogPlaces {
     return new Beginning(config.persistence.logDirectory(), options, offset, history.get());
   }
 
-  /** Creates an AOF that restarts will load. An existing AOF directory is renamed first. */
+  /**
+   * Creates a persistent AOF in the configured directory. If that directory already exists, it is
+   * renamed first.
+   */
   SegmentedLog forRestart(Beginning from) throws IOException {
     directories.own(from.directory, Duration.ZERO);
     OldLogs.putAside(environment, from.directory, from.options.name());
@@ -107,7 +111,10 @@ final class LogPlaces {
     return opened;
   }
 
-  /** Deletes the replica-only AOF after it has been replaced and closed. */
+  /**
+   * Deletes the AOF that only served replicas, if there is one. Call after it has been replaced and
+   * closed.
+   */
   void leaveReplicas() throws IOException {
     Path left = ofReplicas;
     if (left != null) {

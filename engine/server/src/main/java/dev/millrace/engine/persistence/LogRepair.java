@@ -29,8 +29,8 @@ final class LogRepair implements Periodic {
   /** The state of the final AOF file check, which a shutdown waits for. */
   private static final class LastCheck {
     long startedNanos;
-    // The checking thread sets this flag itself. Its callback could come too late, because the
-    // executor runs no callbacks during a slow script.
+    // The background thread sets this flag as soon as the check ends. Relying on the completion
+    // callback would not work, because the executor runs no callbacks during a slow script.
     volatile boolean isDone;
     long warnedSeconds;
   }
@@ -145,13 +145,16 @@ final class LogRepair implements Periodic {
    * Rechecks the segments and returns {@link #isNeeded}. Does I/O; call after the executor stops.
    */
   boolean isNeededAfterStop() throws IOException {
-    // The end of the last segment got its checksum only when the server stopped. The earlier check
-    // could not verify that part, so check again.
+    // Check the segments again. The check during shutdown could not verify the newest bytes,
+    // because their checksum was written only when the server stopped.
     disk.require().checks().checkSegmentsForRestart();
     return isNeeded();
   }
 
-  /** Starts the final file check of a shutdown, and returns true until it has finished. */
+  /**
+   * Whether the shutdown must keep waiting for the final check of the AOF's files. The first call
+   * starts that check.
+   */
   boolean isCheckAwaited() {
     SegmentedLog log = runningLog();
     if (log == null) {
@@ -183,7 +186,10 @@ final class LogRepair implements Periodic {
     return check;
   }
 
-  /** Discards the previous check when a shutdown starts or is cancelled. */
+  /**
+   * Discards the result of the final file check, so that the next shutdown checks again. Called
+   * when a shutdown starts or is cancelled.
+   */
   void forgetLastCheck() {
     lastCheck = null;
   }

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Disposes of an AOF that is being replaced. A regular AOF is renamed, and a replica-only AOF is
- * deleted.
+ * Disposes of an AOF that is being replaced. A persistent AOF is kept under another name. An AOF
+ * that only served replicas is deleted.
  *
  * <p>Threads: any that may do I/O.
  */

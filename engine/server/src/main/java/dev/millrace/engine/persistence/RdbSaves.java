@@ -37,9 +37,10 @@ public final class RdbSaves {
   private long changesSaved;
 
   /**
-   * Evaluates {@code target} at the start of each save.
+   * Starts with no save in progress.
    *
-   * @param startMillis the server's start time, which counts as the last save
+   * @param target supplies the RDB file's path at the start of each save
+   * @param startMillis the server's start time, which counts as the time of the last save
    */
   public RdbSaves(
       Snapshots snapshots, Supplier<Path> target, Supplier<RdbHeader> header, long startMillis) {

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>At most {@code repl-keep-replaced-datasets} files are kept (law L7). The oldest file is
  * deleted once a new file is on disk. If the limit is above 1, the largest file is never deleted.
- * Otherwise a master that keeps restarting empty would produce small files that push out the real
- * dataset.
+ * This rule matters when a master keeps restarting empty: the resulting small files must not
+ * displace the file with the real data.
  *
  * <p>Owned by: executor thread; files are written and deleted by the snapshot thread.
  */

@@ -37,8 +37,8 @@ final class SaveRequests {
   private long flushes;
 
   /**
-   * The number of FLUSHALL commands that the latest save after a FLUSHALL covers. It is copied from
-   * {@link #flushes} when that save begins, and to {@link #flushesEnded} when the save ends.
+   * The number of FLUSHALL commands whose save has begun. One save can cover several of them. When
+   * the save ends, this number is copied to {@link #flushesEnded}.
    */
   private long flushesBegun;
 
@@ -91,9 +91,9 @@ final class SaveRequests {
   }
 
   /**
-   * Starts the next queued save. No snapshot may be running.
+   * Starts the next queued save. Call only while no snapshot is running.
    *
-   * @return whether a save was queued
+   * @return false if there was no save to start
    */
   boolean startNext(long nowMillis) {
     if (isSavingFlush()) {
@@ -115,14 +115,14 @@ final class SaveRequests {
   }
 
   /**
-   * Called before FLUSHALL. Cancels a running save, which would persist the deleted keys. If save
-   * points are the only persistence, the RDB file is also rewritten, as in Redis.
+   * Called before FLUSHALL. Cancels a running save, because it would persist the keys that FLUSHALL
+   * deletes. If save points are the only persistence, also schedules a new save, as Redis does.
    *
-   * @return a supplier that is true until that save ends or fails; null if no save is needed
+   * @return a supplier that is true until the new save ends or fails; null if no new save is needed
    */
   @Nullable BooleanSupplier flushingAll() {
-    // Let a save that an earlier FLUSHALL started run on. That save is short, and it might never
-    // finish if every new FLUSHALL cancelled it.
+    // Do not cancel the save of an earlier FLUSHALL. That save is short, and it might never finish
+    // if every new FLUSHALL cancelled it.
     if (isRequestedSaveRunning()) {
       snapshots.cancel();
     }
@@ -133,7 +133,7 @@ final class SaveRequests {
     return () -> flushesEnded < flush;
   }
 
-  /** Whether clients may not write because the last save has failed. */
+  /** Whether client writes must be rejected because the last save failed. */
   boolean forbidWrites() {
     return !saves.lastOk()
         && settings.stopWritesOnBgsaveError.value()

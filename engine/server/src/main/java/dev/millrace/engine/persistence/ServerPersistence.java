@@ -75,9 +75,9 @@ final class ServerPersistence implements Persistence, Slice {
   @Nullable BooleanSupplier flushingAll() {
     BooleanSupplier isUnsaved = saveRequests.flushingAll();
     if (isUnsaved != null && bases.isTaking()) {
-      // The AOF is off, so the running snapshot is for a full sync. FLUSHALL's own save would have
-      // to wait for that snapshot of deleted keys, so cancel it. As in Redis, the replicas then
-      // sync the empty dataset.
+      // Cancel the running snapshot, so that the RDB save for this FLUSHALL need not wait for it.
+      // With appendonly off, that snapshot is for a full sync, and its keys are about to be
+      // deleted. As in Redis, the replicas then sync the empty dataset.
       snapshots.cancel();
     }
     return isUnsaved;
@@ -88,7 +88,7 @@ final class ServerPersistence implements Persistence, Slice {
     return saves.lastSaveMillis();
   }
 
-  /** Starts the next queued save or base if no snapshot is running. */
+  /** Starts the next queued RDB save or AOF base snapshot, unless a snapshot is already running. */
   @Override
   public boolean run(long nowMillis) {
     if (!snapshots.isRunning() && !saveRequests.startNext(nowMillis)) {

@@ -42,7 +42,8 @@ public final class Snapshots implements Slice {
   private final RequestRing ring;
   private final Supplier<SnapshotFile.Options> options;
   private @Nullable SnapshotChannel channel;
-  // Holds the channel after the last entry is queued, until the file is complete.
+  // Once the last entry is queued, the channel to the snapshot thread moves to this field. It stays
+  // here until the file is complete.
   private @Nullable SnapshotChannel finished;
   private @Nullable SnapshotWalk walk;
   private @Nullable SnapshotEntries entries;

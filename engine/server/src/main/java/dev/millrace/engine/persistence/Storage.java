@@ -355,7 +355,7 @@ public final class Storage implements StorageAtShutdown {
   /**
    * The Persistence section of INFO.
    *
-   * @param replicasAwaitBase whether a full sync waits for the base that is being taken
+   * @param replicasAwaitBase whether a replica needs the running base snapshot for its full sync
    */
   public InfoSection infoSection(BooleanSupplier replicasAwaitBase) {
     PersistenceFacts facts =
@@ -390,8 +390,8 @@ public final class Storage implements StorageAtShutdown {
    * of the stream. Any thread except the executor, which must still be running.
    */
   public void stop() throws InterruptedException {
-    // Read this before stopping the journal. On a full disk, stopping marks the journal as failed
-    // even if nothing was lost.
+    // Note now whether the AOF has failed. If the disk is full, the steps below mark the AOF as
+    // failed even if no data was lost.
     failedBeforeStop = hasLogFailed();
     ExecutorCalls executor = new ExecutorCalls(core.requests());
     executor.run(baseRequests::close);

@@ -23,10 +23,12 @@ public interface StorageAtShutdown {
   boolean isCheckAwaited();
 
   /**
-   * Requests a base snapshot if the AOF lacks keys or needs a repair. Returns true until that
-   * snapshot is written or has failed.
+   * Whether the shutdown must keep waiting for a final base snapshot. Requests that snapshot if the
+   * AOF lacks some keys or needs a repair. The wait ends when the snapshot is written or has
+   * failed.
    *
-   * @param isForStockToo also request a snapshot if stock Redis could not otherwise load the AOF
+   * @param isForStockToo whether to also request a snapshot when stock Redis would need one to load
+   *     the AOF
    */
   boolean isBaseAwaited(boolean isForStockToo);
 

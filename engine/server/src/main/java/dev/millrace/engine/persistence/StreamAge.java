@@ -3,16 +3,18 @@ package dev.millrace.engine.persistence;
 import dev.millrace.engine.core.TimeIndex;
 
 /**
- * Tracks the age of the oldest replication stream byte that a consumer, such as the journal, has
- * not processed. The age is never underestimated. It may be overestimated by {@code grainNanos}, or
- * by more when the time index is full. Does not allocate.
+ * Measures how far, in time, a consumer such as the journal lags behind the replication stream. The
+ * lag is the age of the oldest byte that the consumer has not processed. It is never
+ * underestimated. It may be overestimated by the sampling interval {@code grainNanos}, or by more
+ * once the sample buffer is full. Does not allocate.
  *
  * <p>Owned by: executor thread.
  */
 final class StreamAge {
   private final long grainNanos;
 
-  // A mark (offset, time) says that the bytes from that offset on are no older than that time.
+  // Samples of the form (offset, time). The bytes from that offset on were appended at that time or
+  // later.
   private final TimeIndex marks;
   private long end;
 
@@ -21,7 +23,10 @@ final class StreamAge {
     this.marks = new TimeIndex(capacity);
   }
 
-  /** Records the new end of the stream, which may be lower after a stream restart. */
+  /**
+   * Records the replication stream's current end offset. The offset can go down, for example after
+   * a full sync.
+   */
   void appended(long offset, long nowNanos) {
     if (offset < end) {
       marks.truncate(0);

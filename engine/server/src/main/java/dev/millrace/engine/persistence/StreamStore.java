@@ -101,7 +101,10 @@ public final class StreamStore {
     return position;
   }
 
-  /** Adds a stream consumer on its own named thread. Call before {@link #start}. */
+  /**
+   * Adds a consumer of the replication stream, which runs on its own thread. Call before {@link
+   * #start}.
+   */
   public Pace addConsumer(String threadName, EventHandler<StreamEvent> consumer) {
     return ring.addConsumer(threadName, consumer);
   }

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
  */
 final class WriteBursts {
   /**
-   * A burst ends after this long without a write. Only then is the time of its last write recorded,
-   * so a longer pause would make a crash more likely to lose that time.
+   * A burst ends after this long without a write. Keep the value small: the time of a burst's last
+   * write is recorded only when the burst ends, so a crash before then loses it.
    */
   private static final long PAUSE_MILLIS = 100;
 

@@ -98,9 +98,9 @@ public final class AbsentFeatures {
     }
     String name = publicName(request.text(0, NAME_BYTES_MAX));
     if (INDEX_DROPS.contains(name) || DROPS_WITH_KEYS.contains(name)) {
-      // Dropping a search index can also delete the indexed keys. Skip only the form that keeps
-      // them. For the other form, the master propagates DELs for the keys plus the form that keeps
-      // them.
+      // A command that drops a search index may also delete the indexed keys. Skip the command only
+      // if it keeps the keys. When a master does delete them, it propagates a DEL for each key,
+      // plus a drop command that keeps the keys.
       boolean keepsKeys =
           request.argc() == 2
               ? INDEX_DROPS.contains(name)
@@ -110,7 +110,11 @@ public final class AbsentFeatures {
     return name.startsWith("ft.") && !INDEX_COMMANDS.contains(name) ? null : of(name);
   }
 
-  /** Redis 8 propagates search commands under their internal names, such as _FT.ALIASUPDATE. */
+  /**
+   * Converts a command name to lower case, and removes the leading underscore from an internal
+   * search command such as _FT.ALIASUPDATE. Redis 8 propagates search commands under these internal
+   * names.
+   */
   private static String publicName(String command) {
     String name = command.toLowerCase(Locale.ROOT);
     return name.startsWith("_ft.") ? name.substring(1) : name;

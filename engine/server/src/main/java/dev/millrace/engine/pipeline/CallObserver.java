@@ -29,7 +29,10 @@ public interface CallObserver {
    */
   default void begins(Client client, Request request, Command command) {}
 
-  /** A script ran a command for {@code nanos}, through the script pseudo-client. */
+  /**
+   * Called after a script has run a command. The client is the script's pseudo-client, not the
+   * script's caller.
+   */
   default void ranInScript(Client client, Request request, Command command, long nanos) {}
 
   /** A command was refused before it ran. */

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread; any thread may call {@link #isSynchronous} and {@link #limit}.
  */
 public final class CommitOffset {
-  /** A commit offset below every real offset, meaning that nothing may be acknowledged. */
+  /**
+   * A special commit offset that lets no write be acknowledged, because it is lower than every real
+   * offset.
+   */
   public static final long NOTHING = -1;
 
   /** Supplies this node's leadership status and commit offset from the consensus plugin. */
@@ -31,8 +34,8 @@ public final class CommitOffset {
   }
 
   /**
-   * Decides when a follower may send read replies. Each reply gets a ticket (a sequence number),
-   * and tickets are confirmed in order.
+   * Decides when a follower may reply to a read. Each reply gets a ticket (a sequence number), and
+   * is held until the leader's confirmation covers that ticket. Tickets are confirmed in order.
    */
   public interface Reads {
     /** Used instead of a ticket if the reply need not wait for the leader's confirmation. */
@@ -59,7 +62,7 @@ public final class CommitOffset {
   }
 
   private volatile @Nullable Source source;
-  // The last commit offset that this node confirmed as leader; 0 while it is not the leader.
+  // While this node is the leader, this is its last known commit offset. Otherwise it is 0.
   private long confirmed;
   private long announced;
   private volatile long published;
@@ -83,7 +86,10 @@ public final class CommitOffset {
     return node != null && node.leads();
   }
 
-  /** Returns {@link Source#committed}, and publishes it to other threads. */
+  /**
+   * Fetches the commit offset from {@link Source#committed}, makes it visible to other threads, and
+   * returns it.
+   */
   public long refresh() {
     Source node = source;
     long committed = node == null ? NOTHING : node.committed();
@@ -116,17 +122,17 @@ public final class CommitOffset {
   }
 
   /**
-   * Whether a reply may be sent if it reflects the writes up to this offset. On a leader, the
-   * offset must be committed. On a follower this is always true, because {@link Reads} holds its
-   * replies instead.
+   * Whether a reply that exposes the writes up to this offset may be sent now. A leader returns
+   * true once the offset is committed. A follower always returns true, because {@link Reads}
+   * decides when its replies are sent.
    */
   boolean allowsReply(long offset) {
     return offset <= refresh() || !leads();
   }
 
   /**
-   * The offset up to which held replies and messages may be sent. Valid only if {@link
-   * #isSynchronous}.
+   * Returns the offset up to which writes are known to be committed. Replies and messages that wait
+   * for those writes may be sent. Valid only if {@link #isSynchronous}.
    */
   long releasable() {
     long committed = refresh();

@@ -294,8 +294,8 @@ public final class Dispatcher implements AutoCloseable {
     String named =
         error instanceof CommandError refusal ? Unsupported.byError(command, refusal) : null;
     unsupported = unsupported == null ? named : unsupported;
-    // Do not count a write that failed inside a script. It may have failed on the master too,
-    // because a master propagates the script anyway.
+    // Do not count a write that failed inside a script. A master propagates a script even if one of
+    // its commands fails, so the same write may have failed on the master too.
     if (named == null && command.isWrite() && call.isReplayed() && !client.runsScript()) {
       String failed = Unsupported.countFailed(call.keyspace().skipped(), request, command, error);
       failedWrite = failedWrite == null ? failed : failedWrite;
@@ -401,7 +401,10 @@ public final class Dispatcher implements AutoCloseable {
     return null;
   }
 
-  /** Runs a command that has passed all checks; returns when it ended, in nanoseconds. */
+  /**
+   * Runs a command that has passed all checks. Returns the command's end time, by {@code
+   * System.nanoTime()}.
+   */
   long run(Client client, Request request, Command command, long nowMillis, long startNanos) {
     CommandHandler handler = command.handler();
     assert handler != null;
@@ -432,7 +435,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * The only place that invokes a handler, whether for a client, a script or an unblocked command.
+   * Invokes a command's handler. Every command goes through this method, whether a client sent it,
+   * a script called it, or it resumes after blocking.
    *
    * @return whether the command failed
    */

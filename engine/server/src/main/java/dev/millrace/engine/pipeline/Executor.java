@@ -216,7 +216,7 @@ public final class Executor implements Runnable {
     return Math.min(nextTick, now + left * FINE_TICK_NANOS);
   }
 
-  /** Updates disk backpressure. Stalled writers resume before newly arrived ones run. */
+  /** Pauses or resumes writers as the disk's lag changes. Resumed writers run before new ones. */
   private void followBackPressure(long nowNanos) {
     Held before = pauses.forDisk();
     Held held = backPressure.held(nowNanos);
@@ -497,8 +497,8 @@ public final class Executor implements Runnable {
    * command was rejected.
    */
   private boolean refuses(Reason wait, Client client, Request request, long nowMillis) {
-    // Do not check a command that waits for MIGRATE. If its key has expired here, the check would
-    // reply ASK, and the client could reach the target node before the key does.
+    // Skip the check if the command waits for MIGRATE. The key may have expired locally. The check
+    // would then reply ASK, sending the client to the target node before the key arrives there.
     return busy == null && wait != Reason.MIGRATE && dispatcher.refuses(client, request, nowMillis);
   }
 

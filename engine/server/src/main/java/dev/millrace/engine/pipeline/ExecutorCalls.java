@@ -70,11 +70,11 @@ public final class ExecutorCalls {
   }
 
   /**
-   * Returns the result of work, waiting no longer than {@code timeout}. Work that timed out still
-   * runs.
+   * Runs a task on the executor, and waits at most {@code timeout} for its result. A timeout does
+   * not cancel the task.
    *
-   * @throws ExecutionException when the work failed; only an {@link Error} is thrown on the
-   *     executor too
+   * @throws ExecutionException if the task failed. If the cause is an {@link Error}, that error is
+   *     also thrown on the executor.
    */
   public <T> T ask(Supplier<T> work, Duration timeout)
       throws InterruptedException, ExecutionException, TimeoutException {

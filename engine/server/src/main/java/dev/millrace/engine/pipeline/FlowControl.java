@@ -66,7 +66,8 @@ final class FlowControl {
     }
     return switch (client.hold()) {
       case UNREAD_REPLIES -> Wait.READER;
-      // PAUSE also covers waiting for the disk or a migration, which counts as server-side work.
+      // A client is also in the PAUSE state while it waits for the disk or a migration. Report
+      // those cases as waiting for the server.
       case PAUSE -> clients.pauses().isPaused(clockMillis.getAsLong()) ? Wait.EVENT : Wait.SERVER;
       case NONE, PREPARATION, RELEASED -> Wait.SERVER;
     };

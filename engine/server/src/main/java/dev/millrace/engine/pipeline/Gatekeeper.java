@@ -20,7 +20,10 @@ public interface Gatekeeper {
     /** Sent by a client, to be queued in a transaction. */
     TO_QUEUE,
 
-    /** Blocked on keys, and about to resume because a key is ready. */
+    /**
+     * The command was blocked, as BLPOP can be, and is about to resume because one of its keys is
+     * ready.
+     */
     TO_RESUME,
 
     /** Run by EXEC or a script on behalf of a client. */
@@ -30,8 +33,9 @@ public interface Gatekeeper {
   /**
    * Returns the error reply, including its code, or null if the command may run.
    *
-   * @param command the command about to run or be queued; for EXEC, only one queued command of each
-   *     kind is checked ({@link Command#isRefusedLike})
+   * @param command the command about to run or be queued. At EXEC, the queued commands are checked.
+   *     If the same rules apply to several of them ({@link Command#isRefusedLike}), only one of
+   *     those is checked.
    */
   @Nullable String refusal(Command command, Asked asked);
 

@@ -91,8 +91,8 @@ public final class LookAhead {
   }
 
   /**
-   * Finds and prefetches the key entries for a group of commands. Call {@link #endEntries}
-   * afterwards to prefetch the entries still pending.
+   * Finds the key entries for a group of commands, and prefetches them {@link #GROUP} at a time.
+   * Call {@link #endEntries} afterwards to prefetch the remainder.
    */
   public void loadEntries(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);

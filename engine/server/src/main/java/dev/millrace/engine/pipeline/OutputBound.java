@@ -8,7 +8,10 @@ import dev.millrace.engine.command.Client;
  * <p>Owned by: executor thread.
  */
 public interface OutputBound {
-  /** No limit is checked for a client with at most this many pending bytes. */
+  /**
+   * Returns the amount of pending output that any client may have. Output limits are checked only
+   * above this size.
+   */
   long harmlessBytes();
 
   /**

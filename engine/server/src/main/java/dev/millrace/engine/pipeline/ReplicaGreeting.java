@@ -5,8 +5,9 @@ import dev.millrace.engine.command.Client;
 /**
  * Lets a replica attach to a master that cannot write to its disk. Such a master must answer PING
  * with an error, so that health checks notice the problem. But a replica's handshake also starts
- * with PING, and the replica gives up on all but three specific errors. So if PING is a
- * connection's first command, it gets one of those three errors, with the real cause appended.
+ * with PING. The replica tolerates only three specific errors, and aborts the handshake on any
+ * other. So if PING is a connection's first command, the master replies with a tolerated error and
+ * appends the real cause.
  *
  * <p>Stateless; any thread.
  */

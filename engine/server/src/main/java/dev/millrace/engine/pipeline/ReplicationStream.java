@@ -129,16 +129,19 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Sets the callback that reports a segment that stock Redis would replay into the wrong database.
-   * Redis starts each file in database 0. On a replica, however, a segment can start without a
-   * SELECT while another database is selected.
+   * Sets a callback for AOF segments that stock Redis would replay into the wrong database. The
+   * callback receives the segment's start offset.
+   *
+   * <p>Redis assumes database 0 at the start of each file. But a replica's segment may continue
+   * writing to another database, without repeating the SELECT.
    */
   public void onMisread(LongConsumer segment) {
     onMisread = segment;
   }
 
   /**
-   * Restarts the stream at a new offset after a full sync. All earlier data must be consumed.
+   * Restarts the stream at a new offset after a full sync. Call only once the stream's consumers
+   * have processed all earlier data.
    *
    * @param offset replication offset of the next byte
    * @param database the database selected at that offset
@@ -245,7 +248,10 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return offset() == neutralEnd ? neutralStart : offset();
   }
 
-  /** Forces a SELECT before the next command, for readers that start at this offset. */
+  /**
+   * Makes the stream repeat SELECT before the next command. A replica that starts reading at the
+   * current offset then knows the database.
+   */
   public void forgetSelected() {
     selected = NO_DATABASE;
   }

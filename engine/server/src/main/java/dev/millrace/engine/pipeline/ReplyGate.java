@@ -74,29 +74,33 @@ public final class ReplyGate {
     this.durableOffset = durableOffset;
   }
 
-  /** Sets the durability to wait for, including for replies that are already held. */
+  /**
+   * Sets how durable a write must be before its reply is sent. The new setting also applies to
+   * replies that are already held.
+   */
   public void holdUntil(Until value) {
     until = value;
     release();
   }
 
   /**
-   * Holds a client's unsent and future replies while {@code isPending} is true. This is for
-   * commands that are persisted outside the AOF. For example, the reply to FLUSHALL waits for the
-   * RDB save.
+   * Holds a client's unsent and future replies while a condition is true. This is for commands that
+   * are persisted outside the AOF. For example, the reply to FLUSHALL waits for the RDB save.
    *
    * <p>The client keeps running commands, so this also works in a transaction or a script. All
-   * clients share one queue, so any reply that is held later also waits for this condition.
+   * clients share one queue. If another client's reply is queued later, it therefore waits for this
+   * condition too.
    *
-   * @param isPending must stay true at least as long as the condition of this client's previous
-   *     call, because it may replace that condition
+   * @param isPending the condition. It may replace an earlier condition of the same client, so it
+   *     must stay true at least as long as the earlier one.
    */
   public void holdWhile(Client client, BooleanSupplier isPending) {
     if (client.connection() == null) {
       return;
     }
     Held entry = held.peekLast();
-    // Reuse the last entry, so that a script calling this in a loop cannot grow the queue (law L7).
+    // If the last entry is already a condition of this client, reuse it. A script that runs
+    // FLUSHALL in a loop then cannot grow the queue (law L7).
     if (entry == null || entry.isPending == null || !client.equals(entry.client)) {
       entry = spare.isEmpty() ? new Held() : spare.pop();
       entry.offset = Long.MIN_VALUE;
@@ -113,7 +117,7 @@ public final class ReplyGate {
   /**
    * Sends or holds the replies written to {@code client} in this executor loop iteration.
    *
-   * @param completes the client's batch, if it is finished
+   * @param completes the client's request batch if all its commands have run; otherwise null
    * @param offset replication offset at the end of the iteration
    */
   void send(Client client, @Nullable RequestBatch completes, long offset) {
@@ -121,8 +125,8 @@ public final class ReplyGate {
     boolean sawKeys = client.sawKeys();
     boolean gotMessage = client.gotMessage();
     client.gotMessage(false);
-    // Clear sawData only once the batch is finished. A waiting command may have read data already,
-    // and its reply will expose that data later.
+    // Keep the sawData flag until the whole request batch has run. A command may read data and then
+    // wait, so the reply that exposes the data is sent in a later iteration.
     client.sawData(sawData && completes == null);
     Connection connection = client.connection();
     if (connection == null) {

@@ -99,7 +99,10 @@ public final class RequestRing {
     return ring.tryPublishEvent(INTO_SLOT, batch);
   }
 
-  /** Wakes the executor for the offered batches, on whichever core Linux chooses. Any thread. */
+  /**
+   * Wakes the executor to run the request batches queued by {@link #offer}. Unlike {@link
+   * #lendCore}, lets Linux choose the executor's CPU core. Any thread.
+   */
   public void wakeForBatches() {
     affinity.release();
     doorbell.ring();
@@ -112,14 +115,14 @@ public final class RequestRing {
   public void lendCore() {
     boolean isHere = affinity.bindHere();
     doorbell.ring();
-    // Hand over the core by yielding. If this I/O thread slept instead, Linux would wake it on
-    // another core when the replies arrive.
+    // Let the executor use this core by yielding, not by sleeping. If this I/O thread slept, Linux
+    // would wake it on another core when the replies arrive.
     if (isHere && !doorbell.isAsleep()) {
       environment.yieldCore();
     }
     if (!doorbell.isAsleep()) {
-      // The executor has not finished, and may be running a long command. This thread needs the
-      // core again, so let Linux move the executor to another one.
+      // The executor is still busy, perhaps with a long command, but this I/O thread needs its core
+      // back. Unbind the executor, so that Linux can move it to another core.
       affinity.release();
     }
   }
@@ -164,10 +167,11 @@ public final class RequestRing {
   }
 
   /**
-   * Waits for a batch or a control task until the deadline. Executor thread.
+   * Waits until a request batch or a control task arrives, or the deadline passes. Executor thread.
    *
    * @param deadlineNanos by {@code System.nanoTime()}
-   * @param batchesToo false when no batch can be taken now, so that only control tasks wake it
+   * @param batchesToo false to wait only for control tasks, because the executor cannot accept a
+   *     batch now
    */
   public void await(long deadlineNanos, boolean batchesToo) {
     if (!batchesToo) {
@@ -177,8 +181,9 @@ public final class RequestRing {
     }
     woken = false;
     if (!batchesToo || !ring.isAvailable(next)) {
-      // The executor woke for something other than a request batch. That work may take long, and no
-      // I/O thread is waiting for it, so stop borrowing an I/O thread's core.
+      // The executor may still be bound to an I/O thread's core (see lendCore). Unbind it, because
+      // it is about to do work other than requests. That work may take long, and no I/O thread is
+      // waiting for the result.
       affinity.release();
     }
   }

@@ -13,9 +13,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the commands that a script calls.
  *
- * <p>Their writes are not appended to the replication stream one by one. They are collected as part
- * of the command that started the script, so the script can still exclude them from replication.
- * ACL and hash slot checks use the client that called the script, not the script's pseudo-client.
+ * <p>Their writes are not appended to the replication stream one by one. They are collected as
+ * effects of the enclosing command, such as EVAL, so the script can still exclude them from
+ * replication.
+ *
+ * <p>ACL and hash slot checks use the client that called the script, not the script's
+ * pseudo-client.
  *
  * <p>Owned by: executor thread.
  */

@@ -30,7 +30,9 @@ public interface SlotCheck {
   /** Whether a slot is MIGRATING or IMPORTING on this node. */
   boolean isMigrating(int slot);
 
-  /** As {@link #redirection}, for a command of a script that was called by this client. */
+  /**
+   * Like {@link #redirection}, for a command inside a script. The client is the script's caller.
+   */
   @Nullable String refusalInScript(Client caller, Request request, Command command);
 
   /** As {@link #redirection}, for a blocked command that is about to be served. */

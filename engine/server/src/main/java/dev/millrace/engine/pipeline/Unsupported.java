@@ -26,10 +26,12 @@ public final class Unsupported {
   private Unsupported() {}
 
   /**
-   * Describes a command that is unknown or has the wrong arity; otherwise returns null.
+   * Checks a command's name and arity. Returns a description of the problem, or null if there is
+   * none.
    *
-   * @param queued whether the command may be in a transaction. If so, a wrong arity is reported
-   *     even for a harmless command such as PING, because it aborts the whole transaction.
+   * @param queued whether the command may be part of a transaction. If so, a wrong arity is
+   *     reported even for a harmless command such as PING, because the error would abort the whole
+   *     transaction.
    */
   public static @Nullable String byDeclaration(Request request, boolean queued) {
     Command command = (Command) request.command();
@@ -47,18 +49,26 @@ public final class Unsupported {
         : inThisForm(command, "ERR wrong number of arguments");
   }
 
-  /** Whether {@code skip-unsupported-types} lets a replay or a replica skip this command. */
+  /**
+   * Whether this command is skipped when it comes from an AOF or a master.
+   *
+   * @param allowed the value of {@code skip-unsupported-types}
+   */
   public static boolean isSkipped(Request request, boolean allowed) {
     return allowed && AbsentFeatures.ofSkippable(request) != null;
   }
 
-  /** A hint about {@code skip-unsupported-types} if it would skip this command; otherwise empty. */
+  /**
+   * Returns an error message suffix that suggests {@code skip-unsupported-types}. Returns an empty
+   * string if that setting would not skip this command.
+   */
   public static String hint(Request request) {
     return isSkipped(request, true) ? "; " + SkippedData.HINT : "";
   }
 
   /**
-   * Describes a failed command as unsupported; null if the error is harmless or caused by the data.
+   * Decides whether a command failed because this server does not support it, and if so returns a
+   * description. Returns null if the failure is harmless or was caused by the data.
    */
   public static @Nullable String byError(Command command, CommandError error) {
     return matters(command) && error.kind() != CommandError.Kind.DATA
@@ -80,7 +90,7 @@ public final class Unsupported {
   }
 
   /**
-   * Whether this server's dataset can diverge from the master's if this command fails. False for
+   * Whether a failure of this command can make the dataset diverge from the master's. False for
    * commands that change no data, such as REPLCONF and PUBLISH. Also false for scripts, because a
    * propagated script may have failed on the master too.
    */

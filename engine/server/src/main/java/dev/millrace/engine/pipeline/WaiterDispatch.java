@@ -129,8 +129,9 @@ final class WaiterDispatch {
   private @Nullable String refusalNow(Client client, Command command) {
     String denied =
         client.user().mayDoAll() ? null : dispatcher.access().refusal(client, served, command);
-    // Check the server's state only for writes. Loading a dataset can make a key ready, and a read
-    // must not be refused just because that load is still running.
+    // Only a write can be refused here because of the server's state. A blocked read may resume
+    // because its key was just loaded, and must not fail because the rest of the dataset is still
+    // loading.
     return denied != null || !command.isWrite()
         ? denied
         : dispatcher.refusal(command, Asked.TO_RESUME);

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Closes connections that send HTTP, to prevent cross-protocol scripting. A web page can make a
- * browser post a form to a local port, and the lines of the body would run as commands. The {@code
- * POST} and {@code Host:} lines arrive before the body.
+ * browser post a form to a local port, and the lines of the body would run as commands. So the
+ * connection is closed at the {@code POST} or {@code Host:} line, before the body is reached.
  *
  * <p>Owned by: executor thread.
  */

@@ -87,7 +87,8 @@ public final class OwnProcess {
   /**
    * Called when the port is open and the dataset is loaded.
    *
-   * @param isLinked whether a replica has synchronized with its master; called by another thread
+   * @param isLinked whether this server, if it is a replica, has synced with its master. Another
+   *     thread polls this supplier.
    */
   public void ready(boolean isReplica, BooleanSupplier isLinked) {
     ready = true;

@@ -27,8 +27,8 @@ final class RepeatedWarnings extends TurboFilter {
   private static final Pattern REPETITIONS = Pattern.compile(" \\(Repeated [^)]*\\)");
 
   /**
-   * Matches the Ratis warnings to suppress entirely, because they add nothing. Millrace's voter
-   * reports DNS and permission errors itself. "Follower failed" always comes with another warning.
+   * Matches redundant Ratis warnings, which are never logged. Millrace's voter already reports DNS
+   * and permission errors, and Ratis always logs another warning along with "Follower failed".
    */
   private static final Pattern REDUNDANT =
       Pattern.compile("Unable to resolve host|PERMISSION_DENIED|Follower failed");

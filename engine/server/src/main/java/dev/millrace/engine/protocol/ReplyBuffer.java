@@ -93,7 +93,10 @@ public abstract sealed class ReplyBuffer {
     return Objects.requireNonNull(sink, "a reply without an address");
   }
 
-  /** The finished request batch that is handed back to the connection with this reply, if any. */
+  /**
+   * Returns the request batch attached to this reply, or null. Once the executor has run a whole
+   * batch, it hands the batch back to the connection this way.
+   */
   public @Nullable RequestBuffer completes() {
     return completes;
   }

@@ -47,7 +47,10 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     this.sink = sink;
   }
 
-  /** Sets the output limit between two flushes (law L7); unlimited by default. */
+  /**
+   * Limits how much output may accumulate before the next flush (law L7). By default there is no
+   * limit.
+   */
   public void bound(Bound value) {
     bound = value;
   }
@@ -135,9 +138,11 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Sends the pending output. Does nothing if there is no output, batch or close to deliver.
+   * Sends the pending output. Even without output, it can hand back a request batch or close the
+   * connection.
    *
-   * @param completes the finished batch; null if the executor keeps it or there is none
+   * @param completes the request batch to hand back to the connection; null if there is none, or
+   *     the executor still needs it
    * @param closeAfter whether to close the connection after sending
    */
   public void flush(@Nullable RequestBuffer completes, boolean closeAfter) {
@@ -234,8 +239,9 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Removes the unused header space of the innermost {@link #openGap}, by moving the rest of that
-   * buffer down to {@code headerEnd}. Later buffers are unchanged.
+   * Closes the innermost gap that {@link #openGap} reserved for a header. The header is usually
+   * shorter than the gap, so the bytes after the gap are moved back to {@code headerEnd}. Only the
+   * buffer that contains the gap changes.
    */
   final void closeGap(long headerEnd) {
     long content = gap() + HEADER_BYTES;
@@ -310,7 +316,10 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     limit = at + fresh.capacity();
   }
 
-  /** Releases all buffers but one, which absorbs and discards all further writes. */
+  /**
+   * Discards the pending output. One buffer is kept as scratch space for further writes, which are
+   * never sent.
+   */
   private void overflow(ReplyBuffer last) {
     overflowed = true;
     ReplyBuffer b = Objects.requireNonNull(head);

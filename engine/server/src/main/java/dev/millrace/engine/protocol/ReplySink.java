@@ -8,7 +8,8 @@ public interface ReplySink {
    * Queues a chain of buffers after all earlier output.
    *
    * @param first the head of the chain; null if there is nothing to send
-   * @param completes a finished batch to return to its connection, or null
+   * @param completes the request batch that the executor has finished and now hands back to the
+   *     connection; null if there is none
    * @param closeAfter whether to close the connection after sending
    */
   void send(@Nullable ReplyBuffer first, @Nullable RequestBuffer completes, boolean closeAfter);

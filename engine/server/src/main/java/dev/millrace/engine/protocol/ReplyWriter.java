@@ -57,7 +57,10 @@ public final class ReplyWriter extends ReplyChain {
     return protocol;
   }
 
-  /** Returns the bytes of a reply in this writer's protocol, for {@link #raw}; sends nothing. */
+  /**
+   * Encodes a reply in this writer's RESP version, without sending it. The returned bytes can be
+   * passed to {@link #raw} later.
+   */
   public byte[] encode(Consumer<ReplyWriter> reply) {
     ReplyWriter aside = new ReplyWriter(pool, new DroppedReplies());
     aside.protocol(protocol);

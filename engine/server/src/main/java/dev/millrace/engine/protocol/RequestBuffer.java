@@ -117,7 +117,10 @@ public class RequestBuffer implements AutoCloseable {
     return keyHashes[i];
   }
 
-  /** Hash of the {@link KnownCommand#member} of command i; 0 when it has none. */
+  /**
+   * Returns the hash code of the collection member that command i accesses, such as the field of an
+   * HGET. Returns 0 if there is no such argument. See {@link KnownCommand#member}.
+   */
   public final long memberHash(int i) {
     KnownCommand command = commands[i];
     int member = command == null ? 0 : command.member();
@@ -150,9 +153,9 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * The off-heap bytes charged to the client: the used bytes, or the full capacity once the buffer
-   * has grown. Unused initial capacity is not charged, because pooled buffers are shared by all
-   * clients.
+   * Returns the off-heap bytes that count toward the client's memory usage. While the buffer has
+   * its initial size, only the used bytes count, because all clients share the pool of such
+   * buffers. Once the buffer has grown, its full capacity counts.
    */
   public final long heldBytes() {
     long index = argumentCapacity > INITIAL_ARGUMENTS ? argumentCapacity : argumentCount;
@@ -160,7 +163,8 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * The memory that stays resident after {@link #clear}: every retained page that was ever touched.
+   * Returns how much memory stays resident after {@link #clear}. A page counts if the buffer keeps
+   * it and has ever written to it.
    */
   public final long restingBytes() {
     return Pages.roundUp(Math.min(filledMost, initial.bytes()))
@@ -190,7 +194,8 @@ public class RequestBuffer implements AutoCloseable {
 
   private void growEarly() {
     if (expected > capacity && expected <= GROWS_AT_ONCE_BYTES && filled >= INITIAL_BYTES / 4) {
-      // The incoming command will not fit, so grow now, while there is less to copy.
+      // The rest of the incoming command will not fit. Growing the buffer copies its contents, so
+      // grow now, before more bytes arrive.
       ensureRoom(expected - filled);
     }
   }
@@ -216,8 +221,8 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * Wraps external read-only memory instead of this buffer's own, until {@link #clear}. Nothing may
-   * be appended meanwhile.
+   * Points this buffer at the caller's read-only memory, without copying it. Nothing may be
+   * appended until {@link #clear} switches back to the buffer's own memory.
    */
   public final void borrow(long address, int bytes) {
     assert filled == 0 && count == 0 : "the buffer holds bytes of its own";
@@ -236,8 +241,8 @@ public class RequestBuffer implements AutoCloseable {
     for (int i = 0; request.wireLength() == 0 && i < request.argc(); i++) {
       needed += request.length(i);
     }
-    // The buffer grows by doubling. That cannot overflow an int as long as no more than
-    // DOUBLING_BYTES_MAX bytes are needed.
+    // The buffer grows by doubling its capacity. Up to DOUBLING_BYTES_MAX, the doubling cannot
+    // overflow an int.
     return needed <= capacity || needed <= DOUBLING_BYTES_MAX || fitsByOneStep(request, needed);
   }
 

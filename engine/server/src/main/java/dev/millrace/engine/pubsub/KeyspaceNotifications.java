@@ -95,7 +95,10 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
     return channel.beginPart().raw(kind).digits(database.index()).raw("__:");
   }
 
-  /** Ends the message with {@code length:field,length:field…} and publishes it. */
+  /**
+   * Appends the hash field names to the message, as {@code length:field,length:field…}, and
+   * publishes the message.
+   */
   private void publishWith(FieldEvent fields) {
     for (int i = 0; i < fields.count(); i++) {
       message.raw(i == 0 ? "" : ",").digits(fields.length(i)).raw(":");

@@ -74,7 +74,7 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
 
   @Override
   public void ran(Client client, Request request, Command command, long nanos) {
-    // Skip a command that was blocked, because waits() has already shown it.
+    // Do not show a command that had blocked. Monitors already saw it when it began to wait.
     if (!watching.isEmpty() && !(client.blocker() instanceof KeyWait)) {
       showUnlessHidden(client, request, command);
     }

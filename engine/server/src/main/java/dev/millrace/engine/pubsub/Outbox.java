@@ -81,7 +81,10 @@ public final class Outbox implements OutputBound {
     return !client.isReplica() && !admits(client, limit.hardBytes());
   }
 
-  /** Whether a reply may keep growing. If not, the client is closed. */
+  /**
+   * Checks the output limit while a reply is being written. If the client is over the limit, closes
+   * it and returns false.
+   */
   public boolean admitsReply(Client client) {
     long hard = limitFor(client).hardBytes();
     return client.isReplica() || admits(client, hard == 0 ? REPLY_BYTES_MAX : hard);

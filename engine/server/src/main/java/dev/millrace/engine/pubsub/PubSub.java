@@ -25,7 +25,8 @@ public final class PubSub implements AutoCloseable {
   private final Frame head = new Frame();
   private final Frame tail = new Frame();
 
-  // The message being published. Kept in fields so that the pattern visitor need not be allocated.
+  // These fields hold the state of the current PUBLISH. A lambda that captured this state would be
+  // allocated on every call.
   private final Consumer<Topic> patternVisitor = this::publishToPattern;
   private long channel;
   private int channelBytes;
@@ -135,7 +136,10 @@ public final class PubSub implements AutoCloseable {
     return true;
   }
 
-  /** Unsubscribes all clients from the shard channels that fail the test, and notifies them. */
+  /**
+   * Unsubscribes all clients from each shard channel that the given predicate rejects, and notifies
+   * those clients.
+   */
   public void endShardChannels(ChannelTest stay) {
     List<Topic> gone = new ArrayList<>();
     table(Kind.SHARD_CHANNEL)

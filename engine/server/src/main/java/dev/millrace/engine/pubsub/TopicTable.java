@@ -19,8 +19,9 @@ final class TopicTable {
 
   private final SlabAllocator memory;
 
-  // The buckets, stored in pages. The table doubles from roundSize buckets by splitting them one at
-  // a time. The first 'split' buckets are done, so there are now roundSize + split buckets.
+  // The buckets, stored in pages. The table grows in rounds. A round starts with 'roundSize'
+  // buckets and splits each in two, one at a time. The field 'split' counts the buckets split so
+  // far, so the table has roundSize + split buckets.
   private @Nullable Topic[][] pages = {new @Nullable Topic[PAGE]};
   private int roundSize = 1;
   private int split;

@@ -22,12 +22,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dry-runs a command to find out whether it is {@link Unsupported}. Used to check a transaction
- * before its EXEC, and a replication stream that is stored now but applied later.
+ * Dry-runs a command to find out whether it is {@link Unsupported}. This serves commands that are
+ * applied only later: those queued in a transaction, and those in a replication stream that is
+ * stored first.
  *
  * <p>Only a command's handler knows the valid options, so a command with options is run on an empty
- * scratch dataset. Options that are parsed only when the key exists escape this check. They are
- * detected when the command is really applied.
+ * scratch dataset. Some options are parsed only if the key exists. If such an option is
+ * unsupported, that is detected only when the command is really applied.
  *
  * <p>Owned by: one thread at a time.
  */

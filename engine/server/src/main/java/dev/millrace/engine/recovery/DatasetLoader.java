@@ -59,7 +59,10 @@ public final class DatasetLoader {
    */
   record LoadedRdb(KeyspaceLoader loader, long bytes) {}
 
-  /** Loads into {@code dataset}, to which {@code commands} must be bound. */
+  /**
+   * Creates a loader for a dataset. The handlers in the command table must operate on that same
+   * dataset.
+   */
   public DatasetLoader(
       Config config, Dataset dataset, CommandTable commands, LoadProgress progress) {
     this.environment = dataset.environment;

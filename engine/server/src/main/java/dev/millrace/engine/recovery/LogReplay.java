@@ -46,7 +46,10 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
 
   /** The origin of the AOF, which determines how a failed write is handled. */
   enum Source {
-    /** This server's own AOF. It must load, so failed writes are skipped with a warning. */
+    /**
+     * This server's own AOF. A failed write is skipped with a warning, because a server must always
+     * be able to load its own AOF.
+     */
     OWN,
     /**
      * Another server's AOF. A failed write aborts the load, unless {@code skip-unsupported-types}
@@ -54,8 +57,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
      */
     IMPORTED,
     /**
-     * An AOF replayed to rebuild a past state. Only some keys may be loaded, so failed writes are
-     * expected.
+     * An AOF that is replayed to rebuild a past state. Failed writes are expected, because the
+     * caller may have loaded just a subset of the keys.
      */
     PAST
   }
@@ -122,8 +125,9 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   }
 
   /**
-   * The offset of the last segment that lacks a needed SELECT, or {@link Manifest#NOT_MISREAD}.
-   * Stock Redis would replay that segment into the wrong database.
+   * Returns the start offset of the last segment that stock Redis would replay into the wrong
+   * database, or {@link Manifest#NOT_MISREAD}. Such a segment continues in a database other than 0,
+   * but does not begin with SELECT.
    */
   long misread() {
     return misread;

@@ -176,7 +176,8 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
           for (Path file : files) {
             loading.load(file, file.equals(files.getLast()));
           }
-          // Switch back to Millrace's JSON dialect, because Millrace writes all later commands.
+          // The imported AOF may have used another JSON dialect. Switch back to Millrace's dialect,
+          // because Millrace writes all later commands.
           dataset.keyspace.jsonDialect(JsonDialect.MILLRACE);
           LOG.info(
               "loaded {} keys from the base and {} commands from the AOF in {} ms",

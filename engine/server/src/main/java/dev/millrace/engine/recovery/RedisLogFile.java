@@ -18,10 +18,12 @@ public final class RedisLogFile {
   /**
    * Applies the commands of a file.
    *
-   * @param file the whole file, mapped
+   * @param file the whole file, memory-mapped
    * @param from where its commands begin: 0, or the end of the RDB preamble
-   * @return the end of the last complete command or transaction; anything after it is truncated
-   * @throws IOException if it contains malformed data or an unknown command, with the offset
+   * @return the position after the last complete command or transaction. Any bytes beyond it are an
+   *     incomplete tail.
+   * @throws IOException if the file contains malformed data or an unknown command; the message
+   *     gives the offset
    */
   public static long replay(LogReplay by, MemorySegment file, long from) throws IOException {
     if (from == file.byteSize()) {
@@ -59,8 +61,8 @@ public final class RedisLogFile {
       }
     }
     if (found != null) {
-      // The replay failed, yet this scan found no truncated or malformed command. The replay's
-      // parser is stricter, so report its error.
+      // The replay's parser rejected a command that this more lenient scan accepts. Report the
+      // parser's error.
       throw found;
     }
     return whole;

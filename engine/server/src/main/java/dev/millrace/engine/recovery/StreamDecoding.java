@@ -60,8 +60,8 @@ final class StreamDecoding implements WorkAhead.Work<DecodedPart> {
       if (into.commands.count() > 0) {
         return true;
       }
-      // No command was decoded: the next command is longer than this chunk, or the chunk has only
-      // empty lines.
+      // No command was decoded. If the next command is longer than this chunk, retry with twice the
+      // chunk size. If the chunk had only empty lines, continue after them.
       piece = Math.min(decoded == 0 ? 2 * piece : PIECE_BYTES, bytes - at);
       piece = Math.min(piece, RequestLimits.COMMAND_BYTES_MAX);
     }

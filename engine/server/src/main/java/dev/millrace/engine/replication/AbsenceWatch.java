@@ -37,8 +37,8 @@ final class AbsenceWatch {
   private final LongSupplier backlogBytes;
   private final WriteRate rate = new WriteRate();
 
-  // Whether the listed replicas followed this server as a master. False if this server was itself a
-  // replica at the time.
+  // Whether this server was a master while the listed replicas were connected to it. False if it
+  // was itself a replica.
   private boolean ofMaster;
   private @Nullable ReplicationId rateId;
   private long checkedMillis;
@@ -107,8 +107,8 @@ final class AbsenceWatch {
     if (isMaster) {
       ofMaster = true;
     } else if (ofMaster && link != null && link.isConnected()) {
-      // After a failover, forget the former replicas: they follow the new master, or will reconnect
-      // here.
+      // This former master is now a replica, so forget its disconnected replicas. Each of them
+      // either follows the new master or will reconnect to this server.
       absent.forgetAll();
       ofMaster = false;
     }

@@ -6,12 +6,12 @@ import dev.millrace.engine.config.ReplicaOf;
 /**
  * A replica's position when its link closed.
  *
- * @param address its announced client address
- * @param id the replication ID that it followed
- * @param offset its last acknowledged offset
- * @param sentOffset the offset sent to it; {@link Long#MAX_VALUE} if unknown
+ * @param address the client address that the replica announced
+ * @param id the replication ID that the replica followed
+ * @param offset the last offset that the replica acknowledged
+ * @param sentOffset how far the stream was sent to the replica; {@link Long#MAX_VALUE} if unknown
  * @param sinceMillis the time of last contact, in Unix milliseconds
- * @param reported its last state reported in the server log
+ * @param reported the state that the server log last reported for the replica
  */
 record AbsentReplica(
     ReplicaOf address,
@@ -22,9 +22,9 @@ record AbsentReplica(
     Outlook.State reported) {
 
   /**
-   * Limits how far behind the sent offset the AOF is retained for a replica. Otherwise a replica
-   * that acknowledges a wrong, low offset could retain any amount. The limit is larger than what
-   * the socket and the replica can buffer.
+   * The maximum amount of sent but unacknowledged data that the AOF retains for a replica. Without
+   * a limit, a replica could make the AOF retain any amount by acknowledging a wrong, low offset.
+   * The limit is larger than what the socket and the replica can buffer.
    */
   private static final long UNACKNOWLEDGED_BYTES_MAX = 512L << 20;
 
@@ -50,8 +50,9 @@ record AbsentReplica(
   }
 
   /**
-   * Returns the entry to save in case this server crashes at {@code nowMillis}. The entry marks the
-   * sent offset as unknown, because more data may be sent after it is saved.
+   * Returns the entry to save on disk for a replica that is still connected. If this server
+   * crashes, the replica counts as disconnected since {@code nowMillis}. The sent offset is saved
+   * as unknown, because more data may be sent before the crash.
    */
   AbsentReplica afterCrash(long nowMillis) {
     return new AbsentReplica(address, id, offset, Long.MAX_VALUE, nowMillis, reported);

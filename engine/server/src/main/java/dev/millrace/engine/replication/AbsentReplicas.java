@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * The disconnected replicas, at most one per address. Unlike a PostgreSQL replication slot, an
- * entry retains nothing on disk once its {@link Grace} is over.
+ * The list of disconnected replicas, with at most one entry per address. The AOF is retained for a
+ * replica only during its {@link Grace} period, not indefinitely as with a PostgreSQL replication
+ * slot.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,8 +27,8 @@ final class AbsentReplicas {
           .thenComparingLong(AbsentReplica::sinceMillis);
 
   private final List<AbsentReplica> entries = new ArrayList<>();
-  // The running grace periods, oldest first. Also covers clients such as backup tools, which are
-  // not in 'entries'.
+  // The current grace periods, oldest first. Backup tools get a grace period too, although they are
+  // not listed as replicas.
   private final List<Grace> graces = new ArrayList<>();
 
   /** All entries, in order of disconnection. */
@@ -88,10 +89,12 @@ final class AbsentReplicas {
   }
 
   /**
-   * Removes a replica that reconnected from a new address, identified by its PSYNC position.
-   * Returns false if no entry matches. If several match, prefers an entry with the same port. The
-   * entry's grace period continues, because the new address may belong to another replica with the
-   * same position, such as a clone.
+   * Removes the entry of a replica that has reconnected from a new address. The entry is found by
+   * the position in the replica's PSYNC. If several entries match, one with the same port is
+   * preferred. Returns false if none matches.
+   *
+   * <p>The match may be wrong: a clone of the replica would have the same position. So the grace
+   * period is not ended.
    */
   boolean forgetMoved(ReplicaOf newAddress, ReplicationId askedId, long askedOffset) {
     return entries.stream()

@@ -58,7 +58,7 @@ final class CommandPlaces {
 
   /**
    * Whether a command seems to start at this offset of the backlog: the byte there is {@code *},
-   * and CRLF precedes it. An offset inside a transaction passes too, because detecting it would
+   * and CRLF precedes it. A command inside a transaction is accepted too. Ruling that out would
    * require reading the whole preceding stream.
    */
   private boolean isInMemory(long offset) {
@@ -85,7 +85,8 @@ final class CommandPlaces {
       log.checks().checkFrom(offset);
       return offset < log.held().start() || UnitPlaces.isBetween(log, new UnitScanner(), offset);
     } catch (IOException | RuntimeException e) {
-      // Accept the offset. Sending the AOF to the replica will hit the same error and report it.
+      // The offset cannot be checked, so assume that it is valid. The transfer to the replica will
+      // hit the same read error, and will report it.
       LOG.debug("cannot read the AOF up to offset {}", offset, e);
       return true;
     }

@@ -9,7 +9,10 @@ import dev.millrace.engine.command.CommandError;
  * <p>Owned by: executor thread, unless a method states otherwise.
  */
 public interface Consensus {
-  /** Asynchronous replication: everything counts as committed. */
+  /**
+   * Used when the consensus plugin is off. Replication is then asynchronous, and every write counts
+   * as committed.
+   */
   Consensus NONE = new Consensus() {};
 
   /**

@@ -123,7 +123,10 @@ public final class Failover {
     return more > Long.MAX_VALUE - now ? Long.MAX_VALUE : now + more;
   }
 
-  /** FAILOVER ABORT: resumes as master, with a new replication ID if the handover had started. */
+  /**
+   * Handles FAILOVER ABORT. If this server has already become a replica of the failover target, it
+   * is promoted again under a new replication ID.
+   */
   void abort() {
     if (!isUnderWay()) {
       throw new CommandError("ERR No failover in progress.");

@@ -11,11 +11,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Notifies each {@link ReplicaSender} when the replication stream has grown. The replica's event
- * loop then writes the backlog's blocks to the socket; nothing is copied or queued here.
+ * loop then writes the backlog's blocks to the socket; this class copies and queues nothing.
  *
- * <p>If the AOF survives restarts, replicas get only what is already written to the AOF, and the
- * journal thread does the notifying. Otherwise a replica could be ahead of a crashed master, and
- * would need a full sync.
+ * <p>With a persistent AOF, replicas get data only after it is written to the AOF, so the journal
+ * thread does the notifying. This order keeps a replica from being ahead of a crashed master, which
+ * would force a full sync.
  *
  * <p>Threads: {@link #feed} runs on the journal thread or on the feeder thread, which consumes the
  * stream ring. The executor adds and removes senders and sets the {@link Order}.

@@ -44,11 +44,11 @@ final class FeederPacing implements Periodic {
   private long progressMillis;
 
   /**
-   * Paces the feeder and the journal.
+   * Creates the job.
    *
-   * @param pace the feeder thread's pacer
-   * @param writtenOffset the journal's offset; {@link Long#MAX_VALUE} if replicas need not wait for
-   *     it
+   * @param pace controls how long the feeder thread sleeps
+   * @param writtenOffset how far the AOF is written; {@link Long#MAX_VALUE} if replicas need not
+   *     wait for the AOF
    */
   FeederPacing(
       Feeder feeder,
@@ -75,9 +75,9 @@ final class FeederPacing implements Periodic {
     lastMillis = nowMillis;
     lastWritten = written;
 
-    // With synchronous replication, clients wait for the replicas, so send data without waiting for
-    // the AOF write. A crash can then leave a replica ahead of its leader. That is safe, because
-    // replicas do not automatically follow a restarted leader.
+    // With synchronous replication, send writes to the replicas without waiting for the local AOF,
+    // because clients are waiting for those replicas. If the leader crashes, a replica may then be
+    // ahead of it. This is safe, because replicas do not automatically follow a restarted leader.
     boolean isSynchronous = replication.commit().isSynchronous();
     boolean awaitsJournal = !isSynchronous && Math.abs(nowMillis - progressMillis) < STALL_MILLIS;
     feeder.order(awaitsJournal ? Feeder.Order.AFTER_JOURNAL : Feeder.Order.AT_ONCE);
@@ -90,7 +90,8 @@ final class FeederPacing implements Periodic {
     pace.napNanos(journalFeeds ? IDLE_NAP_NANOS : napNanos);
     store.replicasWait(journalFeeds ? napNanos : IDLE_NAP_NANOS);
     if (!journalFeeds) {
-      // Send any data that was still waiting for its AOF write when the disk stalled or filled up.
+      // Replicas need not wait for AOF writes now, for example because the disk has stalled or is
+      // full. Send them any data that was held back.
       feeder.feed();
     }
   }

@@ -45,8 +45,8 @@ public final class FullSyncs implements Slice {
     }
 
     /**
-     * Whether the client gets only the RDB and no stream. The RDB must then include every write
-     * made before the sync request.
+     * Whether the client wants only the RDB, without the replication stream. Such a client cannot
+     * catch up afterwards, so its RDB must include every write made before its request.
      */
     default boolean getsNoStream() {
       return false;
@@ -198,8 +198,8 @@ public final class FullSyncs implements Slice {
         queue.removeFirst();
         return;
       }
-      // Try the disk anyway if it is writable, because the snapshot's size may have been
-      // overestimated.
+      // No existing snapshot can be used, so take a new one. If the disk is writable, try it even
+      // if it seems too full, because the snapshot may be smaller than estimated.
       next = isWritable ? Source.NEW_BASE : Source.MEMORY;
     }
     if (next == Source.NEW_BASE) {

@@ -3,9 +3,9 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.retention.Claim;
 
 /**
- * The grace period of a disconnected replica. During this period the AOF is retained from the
- * replica's offset on, however far the replica lagged. Only writes after the disconnect count
- * toward the retention size, so a lagging replica can stay away as long as a caught-up one.
+ * The grace period of a disconnected replica. During this period, the AOF keeps the writes that the
+ * replica is missing. Only writes made after the disconnect count toward the retention size limit.
+ * A replica that was already lagging can thus stay disconnected as long as one that was caught up.
  *
  * @param replica the replica's last position
  * @param claim the part of the AOF retained for the replica

@@ -22,8 +22,8 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
   private static final Logger LOG = LoggerFactory.getLogger(HandoverRule.class);
 
   /**
-   * Throws an error if all online candidates are unfit as a failover target. Millrace's Sentinel
-   * matches the start of the error text.
+   * Throws an error if some candidates are online but none of them is a fit failover target. Do not
+   * change the start of the error text, because Millrace's Sentinel relies on it.
    *
    * @param acceptsLag whether the operator accepts losing the writes that the target lacks
    */

@@ -11,7 +11,8 @@ import dev.millrace.aof.retention.Headroom;
  * @param headroom how much more the replica can lag before it is disconnected
  */
 record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headroom) {
-  // A shorter lag than this counts as keeping up, because replicas acknowledge only once a second.
+  // A replica that lags by less than this counts as caught up. Some lag is normal, because replicas
+  // acknowledge only once a second.
   static final long KEEPS_UP_MILLIS = 3000;
   private static final long FALLS_BEHIND_MILLIS = 10_000;
 

@@ -48,8 +48,8 @@ final class LagWatch {
   private @Nullable ReplicationId timesId;
 
   /**
-   * The offset from which write times were measured by the monotonic clock. Earlier write times are
-   * estimates.
+   * Writes from this offset on have timestamps from the monotonic clock. The times of earlier
+   * writes are only estimates.
    */
   private long measuredFrom;
 
@@ -132,8 +132,8 @@ final class LagWatch {
     long end = replication.offset();
     long bytes = lagBytes(replica);
     SegmentedLog log = replication.log().log();
-    // Measure the remaining room from the sent offset, not the acknowledged one. A transfer needs
-    // the AOF only from the sent offset on, and fails if that part is deleted to free disk space.
+    // Compute how much more the replica may lag. Its transfer fails only if unsent data is deleted
+    // from the AOF, so use the sent offset instead of the acknowledged one.
     long pinned = Math.min(end, replica.sentOffset());
     Headroom onDisk = log == null ? null : log.headroom(Claim.connectedAt(pinned), end);
     Trend trend = trends.get(replica);

@@ -24,7 +24,10 @@ public interface LinkStatus {
   /** When the link was lost, in milliseconds since the epoch; 0 if it was never up. */
   long downSinceMillis();
 
-  /** When the master last sent any of its stream, by {@code System.nanoTime()}; 0 for never. */
+  /**
+   * When replication stream data last arrived from the master, by {@code System.nanoTime()}; 0 if
+   * none has arrived.
+   */
   long heardNanos();
 
   /**

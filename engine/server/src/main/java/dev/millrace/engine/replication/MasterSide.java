@@ -161,7 +161,8 @@ public final class MasterSide implements AutoCloseable {
   /**
    * Creates PSYNC, REPLICAOF, WAIT, MILLRACE and related commands.
    *
-   * @param delayed supplies the {@link ApplyControl}, or null unless this is a delayed replica
+   * @param delayed supplies the {@link ApplyControl} on a delayed replica, and null on any other
+   *     server
    */
   public CommandGroup commands(
       Role role, Failover failover, Supplier<@Nullable ApplyControl> delayed) {
@@ -181,8 +182,8 @@ public final class MasterSide implements AutoCloseable {
   }
 
   private StreamPosition position(Role role, long askedOffset) {
-    // A server without a master link is normally a master. During loading, however, a replica has
-    // no link yet either, so do not answer as a master then.
+    // Answer as a master if there is no link to a master. The exception is during loading, when a
+    // replica has not created its link yet.
     return role.link() == null && !core.loading().isUnderWay()
         ? lags.position(askedOffset)
         : role.age().position(replication.history().id(), replication.offset(), askedOffset);

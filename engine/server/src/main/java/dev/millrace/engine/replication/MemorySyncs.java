@@ -77,7 +77,7 @@ final class MemorySyncs {
         "The AOF's volume cannot take a new base: writing the snapshot for a full sync to memory");
     if (!stream.isFollowing()) {
       // Force a SELECT, so that the replicas know the database of the next write. A snapshot on
-      // disk gets that SELECT by starting a new segment, but an in-memory snapshot starts none.
+      // disk does not need this step: it starts a new AOF segment, which begins with a SELECT.
       stream.forgetSelected();
     }
     stream.publish();

@@ -54,8 +54,9 @@ record Outlook(
   /**
    * Computes the prediction for one replica.
    *
-   * @param onDisk the AOF retention left for the replica's offset; null if the AOF is not on disk
-   * @param grace the retention left under the replica's {@link Grace}; null without a grace period
+   * @param onDisk the bytes and time left until the replica's offset is deleted from the AOF; null
+   *     if the AOF is not on disk
+   * @param grace the bytes and time left in the replica's {@link Grace} period; null if it has none
    * @param backlogBytes {@code repl-backlog-size}
    * @param bytesPerSecond how fast the stream grows
    */
@@ -88,7 +89,8 @@ record Outlook(
       disk = grace.limitedBy(gap);
       timeSetting = Grace.SETTING;
     }
-    // The replica can resume for as long as the backlog or the AOF holds its offset.
+    // The replica can resume from either the backlog or the AOF, so use whichever keeps the
+    // replica's offset longer.
     double seconds = Math.max(seconds(memory, bytesPerSecond), seconds(disk, bytesPerSecond));
     return new Outlook(
         decision.rule(),
@@ -124,8 +126,9 @@ record Outlook(
   }
 
   /**
-   * Returns the state to report, given the last reported one. To avoid flapping, a replica returns
-   * to RESUMABLE only once it reaches {@link #SAFE_AGAIN_SHARE}.
+   * Returns the state to report, given the last reported one. To avoid flapping, the state returns
+   * to RESUMABLE only once the unused fraction of the retention limit reaches {@link
+   * #SAFE_AGAIN_SHARE}.
    */
   State stateAfter(State reported) {
     State now = state();

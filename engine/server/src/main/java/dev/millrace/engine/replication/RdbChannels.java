@@ -129,7 +129,10 @@ final class RdbChannels {
     channel.resync(null);
   }
 
-  /** Makes input on the main connection count as a keepalive for the RDB connection. */
+  /**
+   * Keeps a replica's RDB connection from timing out while the replica sends data on its main
+   * connection.
+   */
   private static void linkToMain(Replica channel) {
     Replica main = channel.main();
     ReplicaSender sender = channel.sender();
@@ -289,9 +292,9 @@ final class RdbChannels {
   }
 
   /**
-   * Closes the main connection if its RDB connection closed before the RDB transfer began. After
-   * that point the replica decides, because only the replica knows whether it received the whole
-   * RDB.
+   * Handles a closed RDB connection. If the RDB transfer had not begun, closes the replica's main
+   * connection too. Otherwise leaves it open, because only the replica knows whether it received
+   * the whole RDB.
    */
   void disconnected(Replica gone) {
     Replica main = gone.main();

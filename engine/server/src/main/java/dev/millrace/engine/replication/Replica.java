@@ -48,17 +48,17 @@ public final class Replica {
     }
   }
 
-  /** What this connection tells about the replica's position. */
+  /** Whether the master has learned the replica's offset over this connection. */
   private enum PositionState {
     UNKNOWN,
     KNOWN,
-    /** The position is known, but the replica seems to use a newer connection. */
+    /** The offset is known but may be outdated, because the replica seems to have reconnected. */
     SUPERSEDED
   }
 
   /**
-   * The data that a connection has requested. If it requests several kinds, the constant declared
-   * last wins.
+   * What a connection asks the master to send. If its REPLCONF options select several of these
+   * constants, the one that comes last in this enum applies.
    */
   enum Request {
     DATASET_AND_STREAM,
@@ -243,8 +243,8 @@ public final class Replica {
   }
 
   /**
-   * Whether this connection requested an RDB with all keys. In a sync over two connections, only
-   * the main connection counts as the requester.
+   * Whether this connection requested an RDB with all keys. Always false for the second connection
+   * of a dual-channel sync, because the request is attributed to the main connection.
    */
   boolean wantsWholeDataset() {
     return (request == Request.DATASET_AND_STREAM || request == Request.DATASET_ONLY)
@@ -355,7 +355,10 @@ public final class Replica {
     return positionState == PositionState.SUPERSEDED;
   }
 
-  /** The position to remember if the link closes now; null if the replica could not resume. */
+  /**
+   * Returns the position from which the replica could partially resync if it disconnected now, or
+   * null if there is none.
+   */
   @Nullable AbsentReplica position() {
     if (positionState == PositionState.UNKNOWN || state != State.ONLINE || followedId == null) {
       return null;
@@ -383,8 +386,9 @@ public final class Replica {
   }
 
   /**
-   * Updates liveness once a second. Any input counts, because a loading replica sends only
-   * newlines. No input is expected until the base has been sent.
+   * Resets the replica's timeout if any input has arrived. Called once a second. The input need not
+   * be an ACK, because a loading replica sends only newlines. Until the RDB has been sent, no input
+   * is expected, so the timeout is reset anyway.
    */
   void listen(long nowMillis) {
     Connection connection = client.connection();

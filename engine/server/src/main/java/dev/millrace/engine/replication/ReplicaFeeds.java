@@ -28,7 +28,7 @@ final class ReplicaFeeds {
   private final long windowBytes;
   private final ReplicationCounters counters = new ReplicationCounters();
 
-  /** The backlog and the AOF must hold the same replication stream. */
+  /** Creates the factory. The given backlog and AOF must belong to the same replication stream. */
   ReplicaFeeds(
       Backlog backlog,
       Feeder feeder,
@@ -36,7 +36,8 @@ final class ReplicaFeeds {
       TransferThreads threads,
       CommitOffset commit,
       StreamBounds bounds) {
-    // Cap the unsent bytes per connection at what a FrameRing can hold.
+    // Limit the unsent bytes per connection, so that on a compressed link they fit in the
+    // fixed-size FrameRing.
     this.windowBytes = Math.min(bounds.replicaWindowBytes(), Connection.WRITABLE_BYTES);
     this.commit = commit;
     this.backlog = backlog;

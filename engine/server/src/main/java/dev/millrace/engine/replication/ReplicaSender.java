@@ -50,8 +50,10 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /** Notified of a sender's progress, on any thread. */
   interface Listener {
     /**
-     * Called when the RDB transfer ends. {@code sent} is false if the replica disconnected or the
-     * file could not be read. After a success the stream follows, unless {@link #endsWithBase}.
+     * Called when the RDB transfer ends. After a successful transfer the replication stream
+     * follows, unless {@link #endsWithBase} is true.
+     *
+     * @param sent false if the replica disconnected or the file could not be read
      */
     void baseEnded(ReplicaSender sender, boolean sent);
 
@@ -89,8 +91,8 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /**
    * Creates a sender for one connection.
    *
-   * @param shownUpTo given an end offset, returns how far this replica may be sent the stream now,
-   *     for example only up to the commit offset. Any thread may call it.
+   * @param shownUpTo caps an offset at the highest one that this replica may receive now, such as
+   *     the commit offset. Any thread may call this function.
    */
   ReplicaSender(
       Connection connection,
@@ -197,7 +199,10 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     handToTransfer(base, base.offset());
   }
 
-  /** Sends only a base; the stream uses another connection. Executor. */
+  /**
+   * Sends a base snapshot, but not the replication stream, which uses another connection. Executor
+   * thread.
+   */
   void sendOnly(BaseFile base, Replica to) {
     onlyBase = true;
     startFromBase(base, to);
@@ -224,7 +229,10 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     return valkeyFormat;
   }
 
-  /** The highest offset that this replica may be sent, given what is committed. Any thread. */
+  /**
+   * Returns the highest offset that this replica may receive. Some replicas may receive only
+   * committed writes. Any thread.
+   */
   @Override
   public long shownUpTo() {
     return shownUpTo.applyAsLong(Long.MAX_VALUE);
@@ -247,15 +255,16 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Disconnects a stalled replica if its next bytes are gone from both the backlog and the AOF.
-   * Without this check, a sender that waits for a full socket would notice the loss only when the
-   * replica reads again. File transfers need no such check, because their {@link Pin} reports the
-   * loss. Executor thread.
+   * Disconnects a stalled replica if the data that it needs next is gone from both the backlog and
+   * the AOF. While the socket buffer is full, the sender is idle and would not notice the loss
+   * itself. File transfers need no such check, because their {@link Pin} reports the loss. Executor
+   * thread.
    */
   void failIfOvertaken() {
     SegmentedLog log = feeds.log().log();
     long offset = sentOffset;
-    // The reader's current backlog block cannot be freed, so check the block after it.
+    // This sender still references its current backlog block, so that block cannot be lost. Check
+    // the next block.
     long needed = offset + feeds.backlog().blockBytes();
     if (fromMemory
         && log != null
@@ -334,7 +343,10 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     }
   }
 
-  /** Compresses and sends one chunk of the backlog. Returns false if that failed the link. */
+  /**
+   * Compresses and sends one chunk of the backlog. On an error, disconnects the replica and returns
+   * false.
+   */
   private boolean writeFrame(BlockSlice slice, LinkCompression link) {
     try (slice) {
       if (frames == null) {
@@ -417,7 +429,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     sentOffset = offset;
   }
 
-  /** Whether {@code read} is still the current AOF. Any thread. */
+  /** Whether the given AOF is still the server's current AOF. Any thread. */
   @Override
   public boolean isWrittenTo(SegmentedLog read) {
     return feeds.log().log() == read;

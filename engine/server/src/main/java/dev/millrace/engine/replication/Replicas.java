@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Replicas {
-  // A connection this long without an ACK is presumed dead. Replicas acknowledge once a second.
+  // A connection is presumed dead if no ACK arrives for this long. Replicas acknowledge once a
+  // second.
   private static final long SILENT_MILLIS = 3000;
 
   private final AbsentReplicas absent = new AbsentReplicas();
@@ -56,8 +57,9 @@ public final class Replicas {
         || absent.forgetMoved(address, askedId, askedOffset)) {
       return;
     }
-    // No disconnected replica matches. The replica may have a new address while its old connection
-    // has not timed out yet. Look for that connection and mark it as stale.
+    // The replica is not in the list of disconnected replicas. It may have reconnected from a new
+    // address before its old connection timed out. Look for that old connection, and mark it as
+    // stale.
     for (Replica former : attached) {
       AbsentReplica position = former.position();
       if (position != null
@@ -95,7 +97,10 @@ public final class Replicas {
     return haveComeBefore;
   }
 
-  /** Registers an RDB connection, which does not count as a separate replica. */
+  /**
+   * Registers the second connection of a replica, which carries only the RDB. That connection does
+   * not count as another replica.
+   */
   void attachChannel(Replica channel) {
     channels.add(channel);
   }

@@ -33,8 +33,8 @@ final class ReplicasFile {
   /**
    * The file's content.
    *
-   * @param ofMaster whether this server was a master, not an intermediate replica, when the listed
-   *     replicas were connected
+   * @param ofMaster whether this server was a master while the listed replicas were connected;
+   *     false if it was itself a replica
    */
   record Content(boolean ofMaster, List<AbsentReplica> replicas) {}
 

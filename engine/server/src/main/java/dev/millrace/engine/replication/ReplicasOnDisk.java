@@ -62,14 +62,14 @@ final class ReplicasOnDisk {
   }
 
   /**
-   * Schedules a rewrite of the file. Used instead of {@link #read}, so that stale content from an
-   * earlier run does not stay on disk.
+   * Discards the previous run's state by scheduling a rewrite of the file. Call at startup instead
+   * of {@link #read}.
    */
   void replaceUnread() {
     long _ = writer.changed();
   }
 
-  /** Records the current replicas, and starts a write if one is due. */
+  /** Records the current replicas, and starts rewriting the file if that is due. */
   void update(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
     boolean isProgressDue = Math.abs(clockMillis.getAsLong() - changedMillis) >= PROGRESS_MILLIS;
     take(isMaster, absentNow, connectedNow, isProgressDue);

@@ -181,7 +181,10 @@ public final class ReplicationCommands implements CommandGroup {
     replication.resyncs().psync(call.client(), call.text(1), firstByte, call.serverMillis());
   }
 
-  /** Handles PSYNC FAILOVER: promotes this replica, and its former master follows it. */
+  /**
+   * Handles PSYNC FAILOVER, which a master sends to its replica to swap roles. Promotes this server
+   * to master.
+   */
   private void takeOver(Call call) {
     if (role.link() == null) {
       throw new CommandError("ERR PSYNC FAILOVER can't be sent to a master.");
@@ -222,8 +225,8 @@ public final class ReplicationCommands implements CommandGroup {
       throw CommandError.SYNTAX;
     }
     if (call.argc() > 1 && call.is(1, GETACK)) {
-      // Only a replica responds to GETACK. A master ignores it. So does AOF replay, which meets the
-      // GETACKs that WAIT wrote.
+      // This call sends an ACK only on a replica. It does nothing on a master or during AOF replay.
+      // The AOF contains GETACKs because WAIT appends them to the replication stream.
       role.acknowledge();
       return;
     }

@@ -4,7 +4,10 @@ import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.config.ReplicationSettings;
 import java.util.concurrent.TimeUnit;
 
-/** A master's replication settings, read live from the directives. */
+/**
+ * A master's replication settings. Each call reads the current configuration, so it reflects CONFIG
+ * SET.
+ */
 public record ReplicationDirectives(ReplicationSettings directives, PersistenceSettings persistence)
     implements ReplicationTerms {
   @Override

@@ -17,7 +17,7 @@ public interface ReplicationTerms {
   /** How long the AOF is retained for a disconnected replica, even beyond the retention limits. */
   long graceMillis();
 
-  /** Whether capable replicas get the base and the stream over separate connections. */
+  /** Whether a full sync sends the RDB over a second connection, if the replica supports that. */
   boolean rdbChannel();
 
   /** Whether a new link is compressed if the replica offers zstd. */

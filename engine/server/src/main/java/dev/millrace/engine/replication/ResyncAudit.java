@@ -73,17 +73,20 @@ public final class ResyncAudit {
   private final Consumer<ResyncEnd> ledger;
 
   /**
-   * Creates an empty audit.
+   * Starts with no recorded resyncs.
    *
-   * @param nanoClock as {@link System#nanoTime}
-   * @param ledger records each outcome
+   * @param nanoClock a clock like {@link System#nanoTime}
+   * @param ledger saves the outcome of each resync in the AOF's metadata
    */
   ResyncAudit(LongSupplier nanoClock, Consumer<ResyncEnd> ledger) {
     this.nanoClock = nanoClock;
     this.ledger = ledger;
   }
 
-  /** Restores the entries of earlier runs from the ledger. Call before the first new decision. */
+  /**
+   * Restores the resyncs that were recorded before the server restarted. Call before any new resync
+   * is recorded.
+   */
   void remember(List<ResyncEntry> before) {
     for (ResyncEntry known : before.subList(Math.max(0, before.size() - KEPT), before.size())) {
       Entry entry = new Entry(known.millis(), known.decision(), 0, 0);
@@ -123,7 +126,9 @@ public final class ResyncAudit {
   }
 
   /**
-   * Ends the entry of a replica that disconnected after being sent the stream up to {@code offset}.
+   * Records that a resync did not complete, because the replica disconnected.
+   *
+   * @param offset how far the stream had been sent
    */
   void lost(Entry entry, long offset) {
     if (entry.end == null) {

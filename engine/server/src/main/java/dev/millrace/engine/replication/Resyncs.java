@@ -128,8 +128,9 @@ final class Resyncs {
     Replica replica = psync.replica();
     ResyncDecision decision =
         decide(psync.connection(), psync.id(), psync.start(), betweenCommands);
-    // A returning replica can be recognized by the position in its PSYNC. That does not work in a
-    // dual-channel sync, where PSYNC gives the position of the new snapshot instead.
+    // Use the position in the PSYNC to recognize a replica that was connected before. Skip this in
+    // a dual-channel sync, where the PSYNC carries the new snapshot's position instead of the
+    // replica's old one.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
     master.replicas().returns(replica, followed, psync.start(), psync.nowMillis());
     if (decision.outcome() == ResyncDecision.Outcome.FULL) {
@@ -145,8 +146,8 @@ final class Resyncs {
       partialErrorCount++;
     }
     if (usesValkeyDualChannel(replica)) {
-      // The resync decision is recorded later, when the replica's RDB connection requests the
-      // dataset.
+      // Do not record the resync yet. It is recorded when the replica requests the RDB over its
+      // second connection.
       replica.client().reply().simple("DUALCHANNELSYNC");
       return;
     }
@@ -154,8 +155,9 @@ final class Resyncs {
     note(replica, answer.decision(), psync.nowMillis());
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
     if (answer.rest() != null) {
-      // Send the rest of the snapshot over this connection. A second connection would spare the
-      // master from retaining the later writes, but the AOF retains them already.
+      // Resume the interrupted RDB transfer on this connection, without opening a second one. The
+      // purpose of a second connection is to spare the master from keeping new writes during the
+      // transfer, but the AOF keeps them anyway.
       fullSync(replica, sender, true, answer.rest());
     } else if (replica.request() == Replica.Request.STREAM_ONLY) {
       streamOnly(replica, sender, psync.nowMillis());

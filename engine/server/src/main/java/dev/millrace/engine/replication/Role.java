@@ -31,9 +31,10 @@ public interface Role {
   void follow(ReplicaOf master);
 
   /**
-   * Follows one of our replicas and asks it to become the master.
+   * Swaps roles with one of this server's replicas: this server starts replicating from it, and
+   * asks it to become the master.
    *
-   * @param answered called on the executor thread with whether the replica accepted
+   * @param answered called on the executor thread, with true if the replica accepted
    */
   void handOver(ReplicaOf replica, Consumer<Boolean> answered);
 
@@ -67,7 +68,10 @@ public interface Role {
   /** How old this replica's data is. */
   DataAge age();
 
-  /** The data age used in failover decisions; negative if unknown or not applicable. */
+  /**
+   * How stale this replica's data is, for the purpose of failover decisions. Negative if unknown or
+   * not applicable.
+   */
   default long stalenessMillis() {
     return age().stalenessMillis();
   }
@@ -77,7 +81,10 @@ public interface Role {
     return DataAge.describe(millis);
   }
 
-  /** Why a planned failover should not hand over to this replica now; null if it may. */
+  /**
+   * Returns the reason why a planned failover should not promote this replica now, or null if there
+   * is none.
+   */
   default @Nullable String handoverObstacle() {
     return age().isStale()
         ? "its data is " + describeAge(age().lagMillis()) + ", which exceeds replica-max-staleness"

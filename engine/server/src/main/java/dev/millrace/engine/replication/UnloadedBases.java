@@ -75,9 +75,9 @@ final class UnloadedBases {
   }
 
   /**
-   * Ends a replica's grace period. A real replica is identified by its address. Backup clients
-   * announce no port, so two on one host have the same address. For them, the snapshot's offset
-   * must match too.
+   * Ends a replica's grace period, which is looked up by the replica's address. Backup clients
+   * announce no port, so two of them on one host have the same address. To tell them apart, the
+   * snapshot's offset is compared too.
    */
   private void endGrace(Replica replica, long offset) {
     int holder = holder(replica);

@@ -159,7 +159,10 @@ final class WriteWaits {
     }
   }
 
-  /** Whether a client has started waiting since the last call, so that a GETACK is needed. */
+  /**
+   * Whether a client has blocked in WAIT or WAITAOF since the last call. If so, the caller must ask
+   * the replicas for an ACK.
+   */
   boolean haveBegun() {
     boolean asked = begun;
     begun = false;

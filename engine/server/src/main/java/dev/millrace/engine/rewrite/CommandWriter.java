@@ -18,7 +18,10 @@ import java.util.function.UnaryOperator;
  * <p>Owned by: the thread that reads the RDB.
  */
 public final class CommandWriter implements AutoCloseable {
-  /** The target size of a batch, and of one multi-element command. */
+  /**
+   * The target size of a batch. A single command with many elements, such as an RPUSH, has the same
+   * target size.
+   */
   public static final int BYTES = 64 << 10;
 
   /** The target number of arguments in a batch. */

@@ -55,7 +55,10 @@ final class StreamParts {
   private final Element name = new Element();
   private final Element value = new Element();
 
-  /** The highest ID in use: the stream's last ID, or a higher ID of a temporary dummy entry. */
+  /**
+   * The highest entry ID in the rewritten stream. Normally this is the original stream's last ID,
+   * but a temporary dummy entry can have a higher one.
+   */
   private final StreamId top = new StreamId();
 
   StreamParts(CommandWriter out, StreamType streams) {

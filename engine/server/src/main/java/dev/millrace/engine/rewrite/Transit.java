@@ -43,7 +43,10 @@ public final class Transit implements AutoCloseable {
     return stored;
   }
 
-  /** Loads a value and returns its entry; 0 for an empty collection. */
+  /**
+   * Loads a value into the scratch keyspace, and returns the address of its entry. Returns 0 for an
+   * empty collection.
+   */
   public long load(RdbEntry key, int rdbType, ValueSource from) throws IOException {
     ValueLoader type = stored.reading(rdbType);
     if (type == null) {

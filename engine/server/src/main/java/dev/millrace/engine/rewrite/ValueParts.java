@@ -102,8 +102,8 @@ public final class ValueParts {
   }
 
   private void expire(HashType hashes, long entry, Element field) {
-    // Only a field stored as a string has an address. In a hash with expiring fields, every field
-    // is stored that way.
+    // Calling field.address() requires a field that is stored as a string, not as an integer. A
+    // hash with expiring fields stores all its fields as strings.
     long at = hashes.expireAt(entry, field.address(), field.length());
     if (at != HashType.NO_EXPIRY) {
       out.word(HPEXPIREAT).bytes(Entry.keyAddress(entry), Entry.keyLength(entry)).number(at);

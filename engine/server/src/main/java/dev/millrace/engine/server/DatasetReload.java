@@ -52,7 +52,9 @@ final class DatasetReload {
     log.load(config, dataset, commands, LoadProgress.NONE);
   }
 
-  /** Replaces the dataset with this server's AOF, up to an offset. */
+  /**
+   * Discards the dataset, and rebuilds it by replaying this server's AOF up to the given offset.
+   */
   void take(SegmentedLog log, long to) throws IOException {
     forget();
     loader.rebuild(log, to);

@@ -36,8 +36,8 @@ final class LinkSettings extends ConfiguredLink {
 
   @Override
   public long retryMillis() {
-    // A follower that stays away for consensus-timeout is removed from the in-sync replicas, so
-    // retry several times within that period.
+    // With synchronous replication, try to reconnect several times within consensus-timeout. A
+    // follower that is disconnected for longer is removed from the in-sync replicas.
     return isSynchronous() ? config.consensus.timeout.value() / 4 : super.retryMillis();
   }
 

@@ -45,9 +45,9 @@ final class LogReload {
   }
 
   /**
-   * Reloads from the AOF that a restart would read.
+   * Reloads the dataset from the same AOF that a restart would load.
    *
-   * @param ended called on the executor thread with null or the error
+   * @param ended called on the executor thread with an error message, or with null on success
    */
   void begin(Consumer<@Nullable String> ended) {
     StreamStore store = storage.store();

@@ -55,8 +55,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
     List<byte[]> command = new ArrayList<>(List.of(DEL));
     command.addAll(keys);
     SlotCheck slots = dataset.dispatching.serving().slots();
-    // If the slot is migrating, the keys only move to another shard, so label the DEL as part of a
-    // migration. Otherwise MIGRATE takes the keys out of the cluster, which is an ordinary DEL.
+    // During a slot migration the keys only move to another shard, so label the DEL as part of the
+    // migration. Any other MIGRATE takes the keys out of the cluster, so use an ordinary DEL.
     if (slots != null && slots.isMigrating(slotOf(keys.getFirst()))) {
       removeMigrated(command);
     } else {

@@ -116,7 +116,7 @@ final class Rounds {
     server.core().dataset().dispatching.serving().atUnitEnd(this::unitEnded);
   }
 
-  /** Whether any pending work needs ticks more often than once a second. */
+  /** Whether the periodic jobs must keep running ten times a second, even if no requests arrive. */
   private boolean hasTimers() {
     Clients clients = server.core().clients();
     return server.plugins().hasJobs()
@@ -150,8 +150,9 @@ final class Rounds {
     slices.add(housekeeping.unlessStopped(expiry));
     slices.add(limits.keyEviction());
     slices.add(now -> keyspace.rehashSlice(SLICE_NANOS / 2));
-    // Pause lazy freeing while many entries are queued for the snapshot thread. Freeing a flushed
-    // database would queue even more: all its keys that the snapshot has not saved yet.
+    // Pause lazy freeing while the snapshot thread's queue is long. Freeing a flushed database
+    // would make the queue even longer, because each key that is not saved yet must be queued
+    // first.
     Snapshots snapshots = server.storage().snapshots();
     slices.add(now -> !snapshots.isCrowded() && keyspace.lazyFreeSlice(SLICE_NANOS));
     slices.add(housekeeping.unlessStopped(defrag));

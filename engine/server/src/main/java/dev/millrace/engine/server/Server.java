@@ -267,8 +267,8 @@ public final class Server {
   public Exit stop() throws IOException, InterruptedException {
     Storage storage = subsystems.storage();
     storage.directories().ending(true);
-    // End any running load or script first, because it would block the executor during the next
-    // steps.
+    // First abort dataset loading and any running script. Either would block the executor, which
+    // the next steps need.
     loading.abandon();
     core.scripts().engine().end();
     subsystems.entrances().network().stop();

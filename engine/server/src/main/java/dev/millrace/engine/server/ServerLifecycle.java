@@ -62,7 +62,7 @@ final class ServerLifecycle implements Lifecycle {
   /**
    * Creates the shutdown state machine.
    *
-   * @param clockMillis must also advance during a script
+   * @param clockMillis a clock that keeps advancing while a script runs
    */
   ServerLifecycle(
       Config config,
@@ -128,14 +128,16 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * Advances the shutdown after each executor loop iteration. The final save can start only here.
+   * Advances the shutdown after each executor loop iteration. Only this method starts the final RDB
+   * save.
    */
   void endOfRound() {
     if (!progress.isWaiting()) {
       return;
     }
     if (waitsForScript) {
-      // The script has ended, so wait again until the replicas have its writes.
+      // The script that delayed the shutdown has ended. Wait for the replicas again, because they
+      // need the script's writes.
       waitsForScript = false;
       awaitReplicas();
     }
@@ -166,8 +168,8 @@ final class ServerLifecycle implements Lifecycle {
   private void advance() {
     switch (progress.stage()) {
       case AWAITS_REPLICAS -> {
-        // Count this wait as progress, so that the watchdog of SHUTDOWN FORCE does not halt the
-        // server. The wait has its own timeout.
+        // Report progress while waiting for replicas. SHUTDOWN FORCE has a watchdog that would
+        // otherwise halt the server. This wait cannot hang, because it has its own timeout.
         progress.step();
         if (wanted.now() || replicas.haveAllCaughtUp() || remainingMillis() == 0) {
           replicas.tell();
@@ -288,8 +290,9 @@ final class ServerLifecycle implements Lifecycle {
           Exit.failed("The AOF had failed before the shutdown: acknowledged writes may be lost");
       case UNWRITTEN_END ->
           Exit.failed("The end of the AOF could not be written or fsynced: its writes may be lost");
-      // The AOF still lacks the base snapshot that a promotion requires. Report that only with
-      // FORCE, because any other shutdown waits for the snapshot.
+      // This server was promoted to master, and its AOF needed a new base snapshot, which is not
+      // written yet. Report a failure only with FORCE, because any other shutdown waits for the
+      // snapshot.
       case NO_BASE_OF_PROMOTION ->
           wanted.force()
               ? Exit.failed(

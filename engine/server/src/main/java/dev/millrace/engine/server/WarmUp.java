@@ -50,9 +50,10 @@ final class WarmUp {
   private static final Duration SETTLING = Duration.ofSeconds(10);
 
   /**
-   * The warm-up uses two temporary servers in turn, and the first one gets only this many rounds of
-   * requests. Its purpose is to show the JIT compiler the shutdown path early. Otherwise, stopping
-   * the second server would take new branches and deoptimize the code just compiled.
+   * The number of request rounds for the first of two temporary servers. The first server runs only
+   * briefly, so that the JIT compiler sees a shutdown early. The second server does the real
+   * warm-up. Without the first, stopping the second would take new branches and deoptimize the code
+   * just compiled.
    */
   private static final int FIRST_SERVERS_ROUNDS = 200;
 

@@ -38,8 +38,8 @@ final class LeftoverLog {
 
   /**
    * Renames a stale AOF, so that the RDB file is loaded instead. The AOF is stale if the RDB file
-   * is newer, unless that file is just a snapshot of data that the AOF also has. If the server
-   * crashes before a new AOF exists, the restart loads the RDB file again.
+   * is newer and may hold writes that the AOF lacks. If the server crashes before a new AOF exists,
+   * the restart loads the RDB file again.
    */
   static void putAside(Environment environment, Config config) throws IOException {
     Path rdb = config.persistence.rdbFile();
@@ -102,7 +102,10 @@ final class LeftoverLog {
     return Files.getLastModifiedTime(file).to(TimeUnit.SECONDS);
   }
 
-  /** Whether the RDB file is just a snapshot of a state that the AOF also covers. */
+  /**
+   * Whether the AOF already has every write that the RDB file has, judging by the RDB file's
+   * replication ID and offset.
+   */
   private static boolean isPastOf(Path log, Map<String, String> told) throws IOException {
     ReplicationId id = ReplicationId.tryParse(told.getOrDefault("repl-id", ""));
     String offset = told.getOrDefault("repl-offset", "");

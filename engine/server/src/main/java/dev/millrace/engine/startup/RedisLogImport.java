@@ -68,9 +68,9 @@ final class RedisLogImport {
   }
 
   /**
-   * Writes the dataset loaded from {@code found} as this server's AOF, and starts appending to that
-   * AOF.
+   * Writes the already loaded dataset as a new Millrace AOF, and starts appending to that AOF.
    *
+   * @param found the redis-server AOF that the dataset was loaded from
    * @param isComplete false if loading skipped some data
    * @param between called repeatedly during the import; an exception aborts the import
    */
@@ -80,8 +80,9 @@ final class RedisLogImport {
     write(made, between);
     Path directory = config.persistence.logDirectory();
     if (!found.place().equals(directory) && !RedisLog.isEmpty(directory)) {
-      // The imported AOF is a single file, yet the AOF directory is not empty. redis-server was
-      // interrupted while upgrading to the multi-part format, so rename the directory it left.
+      // The imported AOF is a single file, so the AOF directory should be empty. If it is not,
+      // redis-server was interrupted while upgrading to a multi-part AOF. Rename the leftover
+      // directory to make way for the new AOF.
       OldLogs.putAside(environment, directory, config.persistence.appendfilename.value());
     }
     Files.move(found.place(), aside, StandardCopyOption.ATOMIC_MOVE);

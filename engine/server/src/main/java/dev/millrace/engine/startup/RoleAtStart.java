@@ -34,10 +34,10 @@ final class RoleAtStart {
   }
 
   /**
-   * Assumes the configured role after loading.
+   * Starts acting as a master or a replica, as configured. Call once the dataset is loaded.
    *
    * @param log the AOF that the dataset was loaded from, if any
-   * @param offset the dataset's offset
+   * @param offset the dataset's replication offset
    * @param database the database selected at that offset
    */
   void take(@Nullable SegmentedLog log, long offset, int database)

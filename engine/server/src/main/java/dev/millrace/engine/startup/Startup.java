@@ -84,7 +84,8 @@ public record Startup(
   }
 
   /**
-   * Resumes appending to the recovered AOF, if any. Clients get -LOADING from here on.
+   * Prepares to load the dataset, and reopens the recovered AOF, if any, for appending. After this
+   * call, clients get -LOADING.
    *
    * @param serveOthers answers clients between the steps of the load
    * @return the task that loads the dataset, for the executor to run
@@ -167,16 +168,17 @@ public record Startup(
     }
     DatasetLoader loader = new DatasetLoader(config, dataset, commands, progress);
     if (from == null) {
-      // Load expired keys too. A replica that resumes from the file's offset still has those keys,
-      // and deletes them only when this server expires them and sends the DELs.
+      // Load expired keys too, so that this server expires them normally and propagates a DEL for
+      // each. A replica that resumes from the file's offset still has those keys, and needs the
+      // DELs.
       loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary);
       return database;
     }
     if (!holdsNothing(from)) {
       return loader.rebuild(from, to);
     }
-    // Load expired keys too. The RDB file becomes the AOF's base snapshot, which thus contains
-    // those keys. They must expire normally, so that the AOF gets a DEL for each.
+    // Load expired keys too, so that this server expires them normally and writes a DEL for each.
+    // The AOF needs those DELs, because this RDB file becomes its base snapshot.
     if (loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary)) {
       keepAsBase(from, config.persistence.rdbFile(), progress);
     }
@@ -219,9 +221,12 @@ public record Startup(
   }
 
   /**
-   * Takes the replication ID and offset from the RDB file. As a replica, this server can then ask
-   * its master for a partial resync. As a master, it can grant one to a replica at exactly that
-   * offset. Any writes after the save were lost, so the stream continues under a new ID (law L5).
+   * Reads the replication ID and offset from the RDB file, so that a partial resync is possible
+   * after the restart. A replica can request one from that offset. A master can grant one to a
+   * replica that is at exactly that offset.
+   *
+   * <p>New writes use a new replication ID, because any writes made after the save were lost (law
+   * L5).
    */
   private static Startup ofRdb(Environment environment, Config config) throws IOException {
     ReplicationId fresh = ReplicationId.random(environment.newRandom());

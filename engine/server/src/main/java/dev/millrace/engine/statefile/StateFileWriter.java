@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rewrites a whole state file, and tracks which changes are on disk. Cluster and Sentinel use this
- * to hold back a vote or a new epoch until it is saved. Otherwise a node could forget it in a crash
- * and issue it again.
+ * class to send a vote or a new epoch only after it is saved. Otherwise a node could crash, forget
+ * its vote or epoch, and issue it a second time.
  *
  * <p>Changes are numbered from 1. At most one write is in progress, and it covers all changes made
  * before it began. Later changes share the next write.
@@ -53,7 +53,8 @@ public final class StateFileWriter {
   /**
    * Creates a writer with nothing to save yet.
    *
-   * @param afterEachWrite called with null or the error, before the callbacks of {@link #save}
+   * @param afterEachWrite receives the error message of each write, or null on success. It runs
+   *     before the callbacks passed to {@link #save}.
    */
   public StateFileWriter(
       Disk disk, LongSupplier clockMillis, Consumer<@Nullable String> afterEachWrite) {
@@ -83,9 +84,9 @@ public final class StateFileWriter {
   }
 
   /**
-   * Saves a change as soon as possible, even if the last write has just failed.
+   * Saves a change as soon as possible, without waiting for the retry delay after a failed write.
    *
-   * @param then called with null once the change is on disk, or with the error
+   * @param then called with an error message, or with null once the change is on disk
    */
   public void save(long change, Consumer<@Nullable String> then) {
     if (isSaved(change)) {

@@ -109,8 +109,8 @@ final class Authorities {
   }
 
   /**
-   * Describes an issuer that is expired or not yet valid, if any. Java would report only "unable to
-   * find valid certification path".
+   * Returns an error message if an issuer of the certificate chain is expired or not yet valid. It
+   * replaces Java's vague message, "unable to find valid certification path".
    */
   private Optional<String> outdatedIssuer(X509Certificate[] chain, Instant now) {
     List<X509Certificate> listed =
@@ -141,7 +141,10 @@ final class Authorities {
     return verifier;
   }
 
-  /** Removes each intermediate CA whose issuers in the trust store are all invalid. */
+  /**
+   * Removes the intermediate CAs that no longer have a valid issuer. A CA is kept if its issuer is
+   * not in the trust store at all.
+   */
   private List<X509Certificate> withoutOrphans(List<X509Certificate> valid) {
     List<X509Certificate> kept =
         valid.stream()

@@ -100,8 +100,8 @@ final class BoringSslLimits {
   }
 
   /**
-   * Reports a cipher in {@code tls-ciphers} that BoringSSL lacks. If the directive is unset, each
-   * engine uses whichever ciphers it supports.
+   * Returns a message if {@code tls-ciphers} selects a cipher that BoringSSL does not support. If
+   * the directive is unset, BoringSSL simply uses the ciphers that it has.
    */
   private static Optional<String> tls12Ciphers(ServerTerms terms) {
     if (!terms.allows("TLSv1.2") || !terms.settings().ciphers.isSet()) {

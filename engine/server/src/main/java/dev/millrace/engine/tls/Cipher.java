@@ -63,8 +63,8 @@ record Cipher(String name, int bits, Set<String> words) {
   }
 
   /**
-   * Describes an AES-GCM cipher. Its name ends in a hash such as SHA256, but that hash is not one
-   * of its keywords. In OpenSSL such a keyword selects ciphers by their MAC, and GCM uses no
+   * Describes an AES-GCM cipher. A keyword such as SHA256 does not select this cipher, even if the
+   * cipher's name ends in SHA256. OpenSSL matches such keywords against the MAC, and GCM has no
    * separate MAC.
    */
   private static Cipher gcm(KeyExchange exchange, int bits, String hash) {

@@ -31,9 +31,10 @@ final class CipherList {
           """);
 
   /**
-   * Words that occur only in the names of unsupported ciphers. They help to tell such a name, like
-   * {@code RC4-SHA}, from a typo. A name is accepted if it has at least one of these words, and all
-   * its other words are in {@link #COMMON_PARTS}.
+   * Name parts, such as RC4, that occur only in unsupported ciphers. A cipher list may name a real
+   * but unsupported cipher like {@code RC4-SHA}, whereas a typo is an error. An unknown name counts
+   * as real if at least one of its parts is in this set, and the others are in {@link
+   * #COMMON_PARTS}.
    */
   private static final Set<String> FOREIGN_PARTS =
       words(

@@ -35,9 +35,10 @@ final class Der {
   }
 
   /**
-   * Wraps a SEC 1 EC key in PKCS#8, which names the curve outside the key.
+   * Converts an elliptic curve private key from the SEC 1 format to PKCS#8. The curve's name is
+   * copied from the key into the PKCS#8 header.
    *
-   * @throws RuntimeException if it is not such a key
+   * @throws RuntimeException if the input is not such a key
    */
   static byte[] envelopeOfCurve(byte[] key) {
     ByteBuffer inside = next(ByteBuffer.wrap(key), SEQUENCE);

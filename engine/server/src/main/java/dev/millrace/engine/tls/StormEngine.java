@@ -33,7 +33,12 @@ final class StormEngine implements AutoCloseable {
   private @Nullable BoringSsl boringSsl;
   private int clients;
 
-  /** {@code opener} returns null if BoringSSL must not be used with this configuration. */
+  /**
+   * Starts without BoringSSL.
+   *
+   * @param opener sets up BoringSSL when it is first needed; returns null if this configuration
+   *     must not use BoringSSL
+   */
   StormEngine(Supplier<@Nullable BoringSsl> opener) {
     this.opener = opener;
   }

@@ -114,8 +114,9 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   /**
-   * Whether to avoid BoringSSL because clients may present key types that it rejects. Applies to
-   * {@code tls-engine auto} with client certificates.
+   * Whether to prefer Java's engine as a precaution. True if {@code tls-engine} is {@code auto} and
+   * the server asks for client certificates. A client's certificate may have a key type that
+   * BoringSSL rejects.
    */
   private static boolean isCautious(ServerTerms terms) {
     return terms.asksForClientCertificates()

@@ -275,16 +275,16 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
         watch.allChanged = true;
         watch.changed.clear();
       } else {
-        // Record the key's last writer, because NOLOOP suppresses the invalidation only for that
-        // client.
+        // Remember which client changed the key last. If that client uses NOLOOP, it gets no
+        // invalidation for the key.
         watch.changed.put(copy, call.current());
       }
     }
   }
 
   /**
-   * Copies a key to the heap. Returns null once the copies in this executor loop iteration exceed
-   * the {@link HeapShare}.
+   * Copies a key to the Java heap. Returns null if the keys copied in this executor loop iteration
+   * would take more heap than {@link HeapShare} allows.
    */
   private byte @Nullable [] copy(long key, int length) {
     copiedBytes += length;
@@ -343,8 +343,8 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   }
 
   /**
-   * Called after keys were evicted ahead of a command. Sends the current client's invalidations at
-   * once, before the command's reply.
+   * Called when keys were evicted to free memory for the next command. Sends the current client its
+   * invalidations immediately, so that they precede that command's reply.
    */
   public void keysEvicted() {
     Client client = call.current();

@@ -21,7 +21,10 @@ import java.util.BitSet;
  * <p>Owned by: the thread that reads from the migration source.
  */
 final class BaseFilter implements RdbVisitor, AutoCloseable {
-  /** A collection with more elements is split across several commands. */
+  /**
+   * The maximum number of elements for a single RESTORE. A larger collection is split across
+   * several commands.
+   */
   private static final int ELEMENTS_WHOLE = CommandWriter.ARGUMENTS / 2;
 
   private static final byte[] FUNCTION = ascii("FUNCTION");

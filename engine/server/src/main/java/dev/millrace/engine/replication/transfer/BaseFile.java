@@ -15,10 +15,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param offset the snapshot's replication offset; the stream follows from there
  * @param bytes the file's length
- * @param crc32c null if the transfer cannot be resumed, as for an in-memory snapshot
- * @param start the position announced in {@code +BASE}; null if the whole file is sent without
- *     {@code +BASE}
- * @param pin retains the AOF from the snapshot's offset until the transfer takes over (law L4)
+ * @param crc32c the file's checksum; null if the transfer cannot be resumed, as for an in-memory
+ *     snapshot
+ * @param start where in the file the transfer starts, as told to the replica in a {@code +BASE}
+ *     line; null if the whole file is sent without that line
+ * @param pin protects the writes after the snapshot from deletion, until the transfer protects them
+ *     itself (law L4)
  */
 public record BaseFile(
     long offset,

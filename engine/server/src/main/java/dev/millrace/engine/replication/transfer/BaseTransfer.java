@@ -37,8 +37,8 @@ final class BaseTransfer {
   }
 
   /**
-   * Sends the RDB uncompressed. The length header is sent here only for Valkey; other replicas
-   * already have it.
+   * Sends the RDB uncompressed. For a Valkey replica, first sends the length header, because
+   * converting the RDB can change its length. Other replicas have already received that header.
    */
   void sendPlain(boolean toValkey) throws IOException {
     if (toValkey) {

@@ -7,8 +7,8 @@ public final class LinkCompression {
   /** How the RDB of a full sync is encoded on a compressed link. */
   public enum BaseFormat {
     /**
-     * Uncompressed. Used if the replica must be told the length first, because the compressed
-     * length is not known in advance.
+     * Uncompressed. Used for a replica that needs the RDB's length up front. The length of a
+     * compressed RDB would not be known in advance.
      */
     PLAIN,
     /** A single zstd frame, because Valkey reads only one. */

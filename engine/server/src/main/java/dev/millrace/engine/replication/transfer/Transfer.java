@@ -30,8 +30,9 @@ public final class Transfer implements Runnable {
   private static final int VERIFYING_IS_CHEAPER = 4;
 
   /**
-   * A segment is verified before it is sent, and the rate limit also slows that verification. The
-   * replica receives nothing meanwhile, so this constant caps the delay: at most 2 s for 64 MB.
+   * Limits how much the transfer rate limit may slow down the verification of a segment: at most 2
+   * s for 64 MB. The limit is needed because the replica receives nothing while its next segment is
+   * being verified.
    */
   private static final long VERIFYING_NANOS_PER_BYTE_MAX = 30;
 
@@ -103,7 +104,8 @@ public final class Transfer implements Runnable {
       if (opened == null) {
         throw new IOException(log.lastLimit().lossAt(offset));
       }
-      // Release the initial pin. The SegmentSource now retains the AOF as it reads (laws L3, L4).
+      // The SegmentSource now protects the unread part of the AOF from deletion, so release the pin
+      // that did so until now (laws L3, L4).
       pin.close();
       TransferSocket out = new TransferSocket(environment, socket, sender, opened, terms, counters);
       LinkCompression link = sender.compression();
@@ -178,8 +180,8 @@ public final class Transfer implements Runnable {
         sender.progressed(source.offset());
         continue;
       }
-      // Everything in the AOF has been sent. Continue from the backlog, however far the replica
-      // lags.
+      // Everything in the AOF has been sent. Try to switch to the backlog, even if the replica is
+      // still far behind.
       reader = source.handOver(backlog, Long.MAX_VALUE);
       if (reader != null) {
         return reader;

@@ -77,17 +77,24 @@ public final class TransferThreads implements AutoCloseable {
     threads.execute(transfer);
   }
 
-  /** Runs a short task, such as an AOF lookup, on a thread that never waits for a replica. */
+  /**
+   * Runs a short task, such as an AOF lookup. It uses a separate thread, so that slow transfers
+   * cannot delay the task.
+   */
   public void look(Runnable work) {
     lookups.execute(work);
   }
 
-  /** Runs one non-blocking send pass for a compressed link on a compression thread. Any thread. */
+  /**
+   * Runs a task that compresses and sends a replica's pending data. The task runs on a shared
+   * compression thread, and must not block. Any thread.
+   */
   public void compress(Runnable round) {
     try {
       compressors.execute(round);
     } catch (RejectedExecutionException e) {
-      // The server is stopping; run inline so that the sender still releases its blocks.
+      // The server is stopping, and the thread pool is shut down. Run the task on this thread, so
+      // that it still releases its backlog blocks.
       round.run();
     }
   }
