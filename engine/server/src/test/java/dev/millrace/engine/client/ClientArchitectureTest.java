@@ -30,7 +30,8 @@ class ClientArchitectureTest {
           .onlyDependOnClassesThat(
               resideInAnyPackage("dev.millrace.engine.client", "java..", "org.jspecify.annotations")
                   .or(equivalentTo(SocketLayer.class))
-                  // These are allowed so that the simulation can replace clocks and sockets.
+                  // The client may use these types, because the simulation replaces clocks and
+                  // sockets through them.
                   .or(belongToAnyOf(Machine.class, Environment.class, Network.class))
                   // CoreAffinity is allowed, because it is a no-op outside the executor thread.
                   .or(equivalentTo(CoreAffinity.class))

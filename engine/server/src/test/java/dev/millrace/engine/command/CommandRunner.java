@@ -230,7 +230,8 @@ public final class CommandRunner implements AutoCloseable {
   }
 
   /**
-   * The commands propagated since the last call, each as the database followed by the arguments.
+   * Returns the commands propagated since the last call of this method. Each command is a list that
+   * starts with the database number, for example {@code [0, SET, k, v]}.
    */
   public List<List<String>> takeStreamArguments() {
     List<List<String>> taken = List.copyOf(stream);
@@ -280,7 +281,7 @@ public final class CommandRunner implements AutoCloseable {
     sparseBytesMax = bytes;
   }
 
-  /** Simulates whether a {@code maxmemory} limit is configured. */
+  /** Sets whether commands behave as if {@code maxmemory} were configured. */
   public void memoryLimited(boolean value) {
     memoryLimited = value;
   }

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Random geo commands. Positions are worldwide, within one city, or near the coordinate limits, and
- * search radii range from metres to the whole globe.
+ * Runs random geo commands on Millrace and a real Redis. A position may be anywhere in the world,
+ * within one city, or near the coordinate limits. A search may cover anything from a few metres to
+ * the whole globe.
  *
  * <p>Owned by: the test's thread.
  */

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs random hash commands, on hashes of all sizes, on both Millrace's handlers and a real Redis.
- * The listpack limits change during the run.
+ * Runs random hash commands against both Millrace's handlers and a real Redis. The hashes range
+ * from small to large, and the listpack limits change during the run.
  *
  * <p>Owned by: the test's thread.
  */
@@ -144,8 +144,8 @@ final class HashMix {
     options.add(List.of(make.anyOf("COUNT"), count));
     Object cursor = make.chance(10) ? make.anyOf("abc", "-0", "", "1.5", "+0") : "0";
     Object[] command = make.command(List.of("HSCAN", key, cursor), options);
-    // make.command() sometimes drops the last argument. If it dropped the COUNT value, run the
-    // command only if the key holds a string.
+    // make.command() sometimes drops the last argument, which may be the COUNT value. Skip such a
+    // command, unless the key holds a string and HSCAN therefore fails anyway.
     if (List.of(command).contains(count)
         || both.ourReply(client, "TYPE", key).equals("+string\r\n")) {
       whole(client, command);

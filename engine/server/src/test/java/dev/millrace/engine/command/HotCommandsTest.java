@@ -46,7 +46,7 @@ class HotCommandsTest {
             assertThat(Long.parseLong(line.split(" ")[2])).as(line).isLessThan(NOISE_BYTES));
   }
 
-  /** Prints for each hot command how many bytes its calls allocated. */
+  /** Runs each hot command many times, and prints how many heap bytes it allocated. */
   public static void main(String[] arguments) {
     try (CommandRunner runner = new CommandRunner(1)) {
       CommandRunner.Session client = runner.client();
@@ -122,9 +122,9 @@ class HotCommandsTest {
   }
 
   /**
-   * Encodes a series of sorted set commands on the given key. The commands also add the key's name
-   * as a member. A caller can therefore pass a long name to get a sorted set that is not
-   * listpack-encoded.
+   * Encodes a series of sorted set commands on the given key. The commands also use the key's name
+   * as a member of the set. A long name therefore exceeds the listpack limit, and forces the set
+   * into its large encoding.
    */
   private static byte[] sortedSet(String key) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();

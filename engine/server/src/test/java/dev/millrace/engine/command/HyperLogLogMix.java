@@ -92,7 +92,8 @@ final class HyperLogLogMix {
       case 3 -> setCorruptValue(client, key);
       case 4 -> both.same(client, "SETRANGE", key, make.below(30), noHalfRun(bytes(1)));
       default -> {
-        // Copy Redis's raw value to a key on both servers, sometimes truncated.
+        // Read the raw HyperLogLog from Redis, and SET it on both servers. Occasionally drop the
+        // last byte of a dense value.
         String value = both.theirReply(client, "GET", key);
         if (value.startsWith("$") && !value.startsWith("$-1")) {
           int from = value.indexOf("\r\n") + 2;
@@ -106,7 +107,10 @@ final class HyperLogLogMix {
     }
   }
 
-  /** Sets a value with a valid or nearly valid header and random sparse runs. */
+  /**
+   * Stores a corrupt HyperLogLog under the key: a header for the sparse encoding, followed by
+   * random bytes. Sometimes the header is corrupt too.
+   */
   private void setCorruptValue(int client, Object key) {
     byte[] value = bytes(make.below(60));
     byte[] header = "HYLL\1\0\0\0\0\0\0\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);

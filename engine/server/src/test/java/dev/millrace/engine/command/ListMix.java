@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Runs random list commands against both Millrace's handlers and a real Redis. The lists have all
- * sizes.
+ * Runs random list commands against both Millrace's handlers and a real Redis. The lists range from
+ * short to long.
  *
  * <p>Owned by: the test's thread.
  */

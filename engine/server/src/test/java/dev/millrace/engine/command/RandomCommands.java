@@ -95,8 +95,9 @@ final class RandomCommands {
   private final String[] keys;
 
   /**
-   * The number of TTLs generated so far. It is used to space the TTLs far apart, so that clock skew
-   * between the servers cannot change which of two expiry times is later.
+   * The number of TTLs generated so far. {@link #secondsToLive} uses this counter to space the TTLs
+   * far apart. Both servers then agree on which of two expiry times is later, even though their
+   * clocks differ slightly.
    */
   private int times;
 
@@ -154,7 +155,7 @@ final class RandomCommands {
     return random.nextInt(bound);
   }
 
-  /** Returns a long TTL in seconds. Any two different results are at least 1,000 seconds apart. */
+  /** Returns a long TTL in seconds. The TTL is always a multiple of 1,000. */
   long secondsToLive() {
     return 10_000 + 1_000L * (times++ % 500) * (1 + random.nextInt(3));
   }
@@ -165,8 +166,8 @@ final class RandomCommands {
     String number;
     if (chance(6)) {
       number = integer();
-      // Negate positive numbers that could be short TTLs. With a short TTL, the key would expire on
-      // one server before the other.
+      // Avoid short TTLs, because the key could expire on one server before the other. If the
+      // number could be a short TTL, make it negative.
       if (number.matches("-?\\d{1,15}") && !number.startsWith("-") && !number.equals("0")) {
         number = "-" + number;
       }

@@ -172,8 +172,8 @@ final class SetMix {
       options.add(List.of(make.anyOf("MATCH"), make.anyOf("*", "m?", "[0-5]*", "**", "-*", "1?")));
     }
     String count = make.chance(4) ? make.integer() : "100000";
-    // With a small COUNT the servers stop at different members, so use only large or invalid
-    // counts.
+    // With a small COUNT, the two servers would return different parts of the set. So replace a
+    // small COUNT with a large one.
     options.add(List.of(make.anyOf("COUNT"), count.matches("[1-9]\\d{0,3}") ? "20000" : count));
     Object cursor = make.chance(10) ? make.anyOf("abc", "-0", "", "1.5", "+0") : "0";
     List<Object> command = new ArrayList<>(List.of(make.anyOf("SSCAN"), key, cursor));
@@ -191,7 +191,8 @@ final class SetMix {
       both.sameShape(client, "SRANDMEMBER", key);
       return;
     }
-    // The servers pop different members, so restore the set on both afterwards.
+    // SPOP removes different members on each server. Remember the members, so that the same set can
+    // be rebuilt on both servers afterwards.
     String before = both.ourReply(client, "SMEMBERS", key);
     Object[] command =
         make.chance(2)

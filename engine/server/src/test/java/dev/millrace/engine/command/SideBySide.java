@@ -87,7 +87,10 @@ public final class SideBySide implements AutoCloseable {
     assertSame(command, ourReply(client, command), theirReply(client, command));
   }
 
-  /** Like {@link #same}, but integer replies may differ by clock skew. */
+  /**
+   * Like {@link #same}, but for commands that return a time. Integer replies may differ slightly,
+   * because each server reads its own clock.
+   */
   public void sameButForTime(int client, Object... command) {
     String our = ourReply(client, command);
     String their = theirReply(client, command);

@@ -8,10 +8,12 @@ import java.util.random.RandomGenerator;
  * Runs random SORT and SORT_RO commands against both Millrace's handlers and a real Redis. The
  * commands sort lists and sets, by weights stored in strings and hashes.
  *
- * <p>Excludes behavior that Redis leaves unspecified: the order of an unsorted set, and the order
- * of equal weights when LIMIT changes the sort algorithm. Also excludes numbers that overflow a
- * double. After such a number, Redis reports every number as out of range until some call resets
- * errno.
+ * <p>The commands avoid two cases in which Redis does not specify the order. One is reading a set
+ * without sorting it. The other is sorting equal weights with LIMIT, which makes Redis use a
+ * different sort algorithm.
+ *
+ * <p>The commands also avoid numbers that overflow a double. Such a number sets errno in Redis,
+ * which then rejects every number until errno is reset.
  *
  * <p>Owned by: the test's thread.
  */

@@ -92,7 +92,8 @@ final class SortedSetMix {
   }
 
   private String key() {
-    // All members of the key "same" have equal scores, so that lex ranges are well defined.
+    // The first five keys are the sorted sets. In the set named "same", all members have equal
+    // scores, as lex ranges require.
     return KEYS.get(make.below(make.chance(6) ? KEYS.size() : 5));
   }
 
@@ -183,8 +184,9 @@ final class SortedSetMix {
   }
 
   /**
-   * Returns a key for a lex range. This is usually "same", because lex ranges need equal scores.
-   * Sometimes it is a missing or wrong-type key, to exercise parsing and errors.
+   * Returns a key for a lex range. Lex ranges require equal scores, so this method usually picks
+   * the sorted set named "same", whose scores are all equal. Sometimes it picks a missing key or a
+   * string key, to test parsing and errors.
    */
   private String lexKey() {
     return make.chance(20) ? make.anyOf("missing", "text").toLowerCase(Locale.ROOT) : "same";

@@ -58,7 +58,8 @@ class StreamBesideRedisTest {
     if (ours.size() != theirs.size()) {
       return false;
     }
-    // RESTORE payloads may differ, because each server restored the other server's DUMP.
+    // Ignore the payload of a RESTORE. The test gives each server the DUMP output of the other
+    // server, and those bytes may differ.
     boolean restore = ours.size() > 1 && ours.get(1).equalsIgnoreCase("restore");
     for (int i = 0; i < ours.size(); i++) {
       String our = ours.get(i);

@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
  * Runs random Redis Stream commands from several clients against both Millrace's handlers and a
  * real Redis. The comparison ignores timestamps in the replies.
  *
- * <p>Entry IDs must not depend on the clock. The commands therefore use the auto-generated ID
- * {@code *} only on a stream whose last ID is in the future. There, XADD just increments the last
- * ID.
+ * <p>Both servers must generate the same entry IDs, but XADD normally derives the ID {@code *} from
+ * the clock. The commands therefore use {@code *} only on a stream whose last ID is in the future.
+ * On such a stream, XADD just increments the last ID.
  *
  * <p>Owned by: the test's thread.
  */
@@ -417,9 +417,9 @@ final class StreamMix {
   }
 
   /**
-   * Tests adding an entry whose ID is lower than that of a deleted entry, while the stream still
-   * stores the deleted entry as a tombstone. Deletes the newest entry, lowers the stream's last ID
-   * with XSETID, and then adds an entry.
+   * Deletes the newest entry, lowers the stream's last ID with XSETID, and then adds an entry. The
+   * stream still stores the deleted entry as a tombstone, so this tests appending an ID that is
+   * lower than the tombstone's ID.
    */
   private void lastIdSetBack(int client) {
     String key = key();

@@ -57,8 +57,9 @@ class StreamsBesideRedisTest {
   }
 
   /**
-   * Checks that replaying the propagated commands reproduces the master's streams. Delivery times
-   * and counts are ignored, because Redis does not propagate re-reads of pending entries.
+   * Replays the propagated commands on a replica, and checks that the replica has the same Redis
+   * Streams as the master. Ignores delivery times and delivery counts. Re-reading a pending entry
+   * changes both, but Redis does not propagate such a read.
    */
   private static void compareReplica(long seed, CommandRunner master, List<List<String>> effects) {
     try (CommandRunner replica = new CommandRunner(seed)) {
@@ -116,8 +117,9 @@ class StreamsBesideRedisTest {
   }
 
   /**
-   * Filters out commands that Millrace propagates for XREADGROUP but Redis 7.0 does not. These
-   * commands set the entries-read counter, or create a consumer that received nothing.
+   * Removes XGROUP SETID, XGROUP CREATECONSUMER, MULTI and EXEC from the propagated commands.
+   * Unlike Redis 7.0, Millrace propagates extra XGROUP commands for XREADGROUP. They update the
+   * entries-read counter, or create a consumer that received no entries.
    */
   private static List<List<String>> claimsAlone(List<List<String>> effects) {
     return effects.stream()

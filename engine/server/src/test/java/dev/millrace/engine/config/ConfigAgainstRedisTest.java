@@ -302,13 +302,16 @@ class ConfigAgainstRedisTest {
     int theirEnd = theirs.indexOf(signature);
     int ourEnd = ours.indexOf(signature);
     assertThat(settled(ours.subList(0, ourEnd))).isEqualTo(settled(theirs.subList(0, theirEnd)));
-    // Compare the appended lines in any order, because Redis writes them in hash table order. Redis
-    // also appends a line for its default ACL user, which settled() removes.
+    // Compare the lines that CONFIG REWRITE has appended. Ignore their order, because Redis writes
+    // them in hash table order.
     assertThat(settled(ours.subList(ourEnd, ours.size())))
         .containsExactlyInAnyOrderElementsOf(settled(theirs.subList(theirEnd, theirs.size())));
   }
 
-  /** Removes the lines that differ by design: the default ACL user and appendonly. */
+  /**
+   * Removes the {@code user} and {@code appendonly} lines, which differ between the servers by
+   * design. For example, Redis appends a line for its default ACL user.
+   */
   private static List<String> settled(List<String> lines) {
     return lines.stream()
         .filter(line -> !line.startsWith("user ") && !line.startsWith("appendonly "))

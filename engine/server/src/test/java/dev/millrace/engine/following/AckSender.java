@@ -13,7 +13,8 @@ public final class AckSender {
   }
 
   /**
-   * Records the offsets at the end of an executor loop iteration. Returns whether an ACK is due.
+   * Records the replica's applied offset and fsynced offset, as the executor does after each loop
+   * iteration. Returns whether the replica should send an ACK now.
    */
   public boolean advance(long applied, long durable) {
     boolean wasAsked = progress.applied(applied);

@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests where a received RDB is stored until it is loaded. */
+/** Tests where a replica stores the RDB of a full sync before loading it. */
 class CopyLogTest {
   @TempDir Path directory;
 

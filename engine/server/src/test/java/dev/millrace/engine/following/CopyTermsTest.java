@@ -6,7 +6,10 @@ import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import org.junit.jupiter.api.Test;
 
-/** Tests whether a full sync loads alongside the current dataset (swapdb) or in place. */
+/**
+ * Tests how a replica chooses between two ways to load a full sync. It either keeps the old dataset
+ * until the new one is loaded (swapdb), or discards the old dataset first and loads in place.
+ */
 class CopyTermsTest {
   private static final long USED = 1 << 30;
   private static final long UNKNOWN = -1;

@@ -61,11 +61,14 @@ final class FollowerParts implements AutoCloseable {
   final ReplicaPosition position;
   final MasterStreamQueue queue;
 
-  /** The argument of each NOTE test command that the replica has applied, in order. */
+  /**
+   * Records what the replica has applied. Each {@code NOTE word} command appends its word to this
+   * list.
+   */
   final List<String> applied = new ArrayList<>();
 
   /**
-   * The reader that feeds commands from the AOF to the delayed replica. It is replaced whenever
+   * Feeds commands from the AOF to the delayed replica. The fixture creates a new reader whenever
    * delayed apply starts.
    */
   LogReread reread;
@@ -123,8 +126,8 @@ final class FollowerParts implements AutoCloseable {
   }
 
   /**
-   * Creates a master link with dummy collaborators. The link is never started, so it never calls
-   * them.
+   * Creates a master link whose dependencies are stubs. Tests never start the link, so the stubs
+   * are never called.
    */
   static MasterLink newLink() {
     return new MasterLink(

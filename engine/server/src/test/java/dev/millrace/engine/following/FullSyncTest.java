@@ -144,8 +144,8 @@ class FullSyncTest extends TakeoverFixture {
     assertThat(keeper.isStill(log)).isTrue();
     assertThat(parts.stream.offset()).isEqualTo(here);
     assertThat(history()).isEqualTo(StreamOnDisk.HISTORY);
-    // The aborted sync leaves the server marked as diverged. The server must therefore do another
-    // full sync, or write a new AOF if it is promoted instead.
+    // After the aborted sync, the server treats its dataset as diverged. If it stays a replica, it
+    // needs another full sync. If it is promoted, it must write a new AOF.
     assertThat(parts.condition.isDiverged()).isTrue();
   }
 

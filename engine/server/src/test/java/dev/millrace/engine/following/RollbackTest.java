@@ -91,8 +91,8 @@ class RollbackTest extends TakeoverFixture {
   }
 
   /**
-   * Returns the replication history of a new master, which diverges from this server's history at
-   * the given offset.
+   * Creates the replication history of a new master. That master shares this server's writes up to
+   * the given offset, and diverges there.
    */
   private static MasterHistory successor(long sharedUpTo) {
     ReplicationHistory past =
@@ -200,8 +200,8 @@ class RollbackTest extends TakeoverFixture {
     hear("one");
     long fork = parts.stream.offset();
     hear("lost");
-    // The test asserts below that the rollback checks the AOF only once. The rollback repeats that
-    // check until the AOF is fully written, so wait for the write first.
+    // Wait until the AOF is fully written. Otherwise the rollback would poll the AOF repeatedly,
+    // and the assertion below expects exactly one poll.
     await().until(() -> log.writtenOffset() == parts.stream.offset());
     rejoin = rejoinWith();
     for (int attempt = 0; attempt < 2; attempt++) {

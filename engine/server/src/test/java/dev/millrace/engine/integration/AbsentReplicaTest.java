@@ -78,8 +78,8 @@ class AbsentReplicaTest {
       awaitLink(replica);
       write(master, 100);
       master.client().text("WAITAOF", 1, 0, 0);
-      // Wait until the master has saved the replica's final offset to disk. No more writes follow,
-      // so the replica acknowledges exactly this offset within a second.
+      // Wait until the master has saved the replica's offset to disk. The writes have stopped, so
+      // the replica will acknowledge the master's current offset within a second.
       long offset = master.offset();
       Path file = master.directory().resolve("appendonlydir.replicas");
       await()

@@ -20,16 +20,17 @@ final class CommandGrammar {
   private static final int REPEATED_MAX = 4;
 
   /**
-   * A repeated template element normally appears at most {@link #REPEATED_MAX} times. With a
-   * probability of 1/MANY, the limit is {@link #MANY_MAX} instead.
+   * Controls how often the generator produces a very long command. Normally it repeats a template
+   * element at most {@link #REPEATED_MAX} times. With a probability of 1/MANY, it allows up to
+   * {@link #MANY_MAX} repetitions.
    */
   private static final int MANY = 150;
 
   private static final int MANY_MAX = 200;
 
   /**
-   * Blocking commands are picked this many times less often than their weights say, because each
-   * one blocks for 100 ms.
+   * The weights of blocking commands are divided by this number. Those commands must be rare,
+   * because each one blocks the test for 100 ms.
    */
   private static final int BLOCKING_ONE_IN = 100;
 

@@ -256,7 +256,10 @@ class CompatibilityTest {
     return out;
   }
 
-  /** Converts a COMMAND DOCS reply to a map, without the free-text fields and the history. */
+  /**
+   * Converts a COMMAND DOCS reply to a map. Omits the free-text fields, such as "summary" and
+   * "history".
+   */
   private static Map<String, Object> docs(List<?> reply) {
     Map<String, Object> out = new TreeMap<>();
     for (int i = 0; i < reply.size(); i += 2) {

@@ -280,8 +280,8 @@ class CompressedLinkTest {
   }
 
   /**
-   * Returns a script for a fake master. It sends a compressed RDB at offset 0, like Valkey's
-   * disk-based full sync, and then runs the given script.
+   * Returns a script for a fake master. The master first sends a compressed RDB at offset 0, as
+   * Valkey does in a disk-based full sync. It then continues with the script passed to this method.
    */
   private ScriptedMaster.Script fullSyncThen(ScriptedMaster.Script stream) throws IOException {
     byte[] empty = Arrays.copyOf("REDIS0010\377".getBytes(ISO_8859_1), 18);

@@ -29,11 +29,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Checks that random pipelines produce the same replies and data as on Redis 8.8. The pipelines
  * vary in size and in how the client reads the replies. Each ends with QUIT, a protocol error, a
- * half-close or a reset.
+ * half-close or a connection reset.
  *
- * <p>Redis drops unsent replies on a half-close, so for that case the test sends QUIT to Redis
- * instead. The test always connects to Redis over plain TCP, because Redis 8.8 sometimes closes the
- * TLS connection of a client that reads late.
+ * <p>The test treats Redis differently in two ways. It sends QUIT instead of a half-close, because
+ * Redis drops unsent replies on a half-close. It also never uses TLS with Redis, because Redis 8.8
+ * sometimes closes a TLS connection if the client is slow to read its replies.
  */
 @Tag("long")
 @Tag("server")
@@ -89,8 +89,8 @@ class ConnectionDifferentialTest {
       for (int i = 0; i < SeededPipeline.FIRST_LARGE; i++) {
         compare(new SeededPipeline(1000L * setup, i), reference, tested);
       }
-      // Run only one large pipeline per server configuration, because each takes seconds. The
-      // configurations take turns in how the pipeline closes its connection.
+      // A large pipeline takes seconds, so run only one per server configuration. Rotate through
+      // the kinds of disconnect, so that the configurations together cover them all.
       int large = SeededPipeline.FIRST_LARGE + setup % Ending.values().length;
       compare(new SeededPipeline(1000L * setup, large), reference, tested);
       assertThat(millrace.log()).doesNotContain("unexpected error", "Closing client");
@@ -116,9 +116,8 @@ class ConnectionDifferentialTest {
               .as("%s", pipeline)
               .isEqualTo(run(redis, pipeline, Ending.QUIT));
       case RESET -> {
-        // Timing decides how much of the pipeline a server runs before it sees the reset. Read how
-        // many writes Millrace ran, and send only that prefix of the pipeline to Redis. The
-        // datasets must then match.
+        // After a connection reset, a server may have run any prefix of the pipeline. Find out how
+        // many writes Millrace ran, and send only those to Redis. The datasets must then match.
         Object steps = millrace.peer.client().call("GET", SeededPipeline.STEPS_KEY);
         int done =
             steps == null

@@ -121,8 +121,8 @@ class CrashTest {
     }
 
     /**
-     * Waits for the first acknowledged write. Also returns if the writer thread has exited, in
-     * which case {@link #join} reports any failure.
+     * Waits until the server has acknowledged this writer's first write, or until the writer thread
+     * exits. If the thread failed, {@link #join} throws the failure later.
      */
     void awaitAcknowledgement() throws InterruptedException {
       acknowledged.await();

@@ -56,7 +56,10 @@ class DebugBesideRedisTest {
     }
   }
 
-  /** Drops the lines about slots and chains, which Millrace's hash tables do not report. */
+  /**
+   * Removes the statistics about hash table slots and chain lengths from Redis's reply, because
+   * Millrace does not report them.
+   */
   private static String firstLines(String statistics) {
     return String.join(
         "",
@@ -113,8 +116,8 @@ class DebugBesideRedisTest {
           """);
       twins.end();
       assertThat(twins.ours()).isEqualTo(twins.real()).contains("set b 2");
-      // Redis would propagate these commands too. Millrace refuses them, because its replication
-      // stream is also its AOF and must stay loadable.
+      // DEBUG REPLICATE in Redis accepts any command. Millrace refuses the ones below: its
+      // replication stream is also its AOF, and the AOF must stay loadable.
       for (String refused : List.of("foo", "SHUTDOWN", "MULTI")) {
         assertThat(twins.talk.ours(0).wire("DEBUG", "REPLICATE", refused))
             .startsWith("-ERR only write and publish commands");

@@ -228,8 +228,8 @@ class DelayedReplicaTest {
     master.client().text("SELECT", "5");
     master.client().text("SET", "applied", "v");
     eventually(() -> hasJournaled(master, replica));
-    // Wait before the next write, so that the AOF's metadata (the ledger) records different times
-    // for the two writes.
+    // Wait, so that the replica records different arrival times on disk for the previous write and
+    // the next write.
     sleepMillis(1500);
     eventually(() -> state(replica).equals("level"));
     long held = replica.offset();
@@ -262,8 +262,8 @@ class DelayedReplicaTest {
       fill(master.client(), 7);
       awaitJournaled(master, replica);
       long base = baseAt(replica.logDirectory());
-      // Make the replica stop applying in the middle of a segment, so that the BGREWRITEAOF below
-      // is only scheduled. At a segment boundary, the rewrite would start immediately.
+      // A delayed replica can start an AOF rewrite only at a segment boundary. Stop it in the
+      // middle of a segment, so that the BGREWRITEAOF below has to wait.
       replica.client().text("MILLRACE", "APPLY", "UNTIL", Long.toString(base + 5000));
       replica.client().text("MILLRACE", "APPLY", "CATCHUP");
       await().atMost(TIMEOUT).until(() -> state(replica).equals("held"));
@@ -407,8 +407,8 @@ class DelayedReplicaTest {
           .contains("the dataset is at offset " + replica.offset());
       assertThat(client.text("CONFIG", "GET", "repl-apply-until")).contains("-1");
 
-      // Set an APPLY UNTIL offset, promote the replica, and then make it do a full sync. The offset
-      // refers to the old dataset, so the replica must have cleared it.
+      // An APPLY UNTIL offset is valid only for the current dataset. Set one, and then replace the
+      // dataset through a promotion and a full sync. The replica must clear the offset.
       client.text("MILLRACE", "APPLY", "UNTIL", Long.toString(replica.offset()));
       client.text("REPLICAOF", "NO", "ONE");
       master.client().text("SET", "b", "v");

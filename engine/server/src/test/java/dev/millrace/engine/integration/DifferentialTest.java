@@ -105,8 +105,8 @@ class DifferentialTest {
       for (int step = 0; step < STEPS; step++) {
         configure(ours, theirs, THRESHOLDS.get(step % THRESHOLDS.size()));
         if (step % 3 == 1) {
-          // Rewrite the AOF while the dataset changes. The restart at the end of the test loads the
-          // last rewrite.
+          // Rewrite the AOF while the dataset changes. The test restarts the server at the end,
+          // which verifies the last rewritten AOF.
           ours.client().call("BGREWRITEAOF");
         }
         twins.run(COMMANDS * (step + 1) / STEPS - COMMANDS * step / STEPS);

@@ -40,8 +40,9 @@ class DualChannelTest {
       assertThat(first.text("PSYNC", "?", "-1")).isEqualTo("DUALCHANNELSYNC");
       try (RespClient second = RespClient.connect(master.port())) {
         String[] stands = requestRdb(second);
-        // Write after the snapshot, but before the replica requests the stream with its second
-        // PSYNC. The master must keep these writes in its AOF and send them later.
+        // The master has taken its snapshot, but the replica has not requested the replication
+        // stream yet. The master must keep the writes made in this gap in its AOF, and send them
+        // after the second PSYNC.
         master.client().text("SELECT", "3");
         master.client().text("SET", "during", "sync");
         assertThat(first.call("REPLCONF", "set-rdb-client-id", "999999"))
@@ -244,7 +245,10 @@ class DualChannelTest {
     assertThat(first.text("REPLCONF", "version", "8.0.1")).isEqualTo("OK");
   }
 
-  /** Requests the RDB. Returns the offset, replication ID, database and client ID from $ENDOFF. */
+  /**
+   * Requests the RDB, and returns the fields of the master's $ENDOFF reply: the offset, replication
+   * ID, database and client ID.
+   */
   private static String[] requestRdb(RespClient second) {
     assertThat(
             second.text(

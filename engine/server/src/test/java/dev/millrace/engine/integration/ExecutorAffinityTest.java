@@ -130,8 +130,8 @@ class ExecutorAffinityTest {
 
       for (int i = 0; i < 50; i++) {
         server.client().text("PING");
-        // Make the executor unpin itself, by letting a BLPOP time out while no event loop is
-        // waiting for the executor. The executor must still stay on the core set by taskset.
+        // Let a BLPOP time out. No event loop is waiting for the executor at that moment, so the
+        // executor unpins itself. Unpinning must not undo the affinity that taskset has set.
         server.client().call("BLPOP", "none", "0.001");
         assertThat(coresByThread()).containsEntry(EXECUTOR, first);
       }

@@ -135,7 +135,8 @@ class FailoverTest {
           .atMost(Duration.ofSeconds(20))
           .until(() -> "OK".equals(ours.client().call("SET", "k", "v")));
       assertThat(ours.infoField("replication", "role")).isEqualTo("master");
-      // The server was briefly a replica, so it continues under a new replication ID.
+      // The server was briefly a replica during the failed failover. It got a new replication ID
+      // when it became a master again.
       assertThat(ours.infoField("replication", "master_replid")).isNotEqualTo(id);
       awaitEqual(ours, stock);
     }

@@ -36,8 +36,8 @@ class FullSyncTest {
   private static final String ID = "a".repeat(40);
 
   /**
-   * An RDB that is smaller than the value of this directive loads without clients noticing. Tests
-   * lower the value to observe a load in progress.
+   * Clients do not notice the loading of an RDB that is smaller than this setting. Tests lower the
+   * setting so that they can observe a load in progress.
    */
   private static final String EVENTS_INTERVAL = "--loading-process-events-interval-bytes";
 
@@ -453,8 +453,8 @@ class FullSyncTest {
       master.client().text("INCR", "counter");
       Followers.awaitEqual(master, middle);
       Followers.awaitEqual(master, last);
-      // Force a second full sync of the middle server, which by now keeps an AOF for its own
-      // replica.
+      // The middle server now has an AOF, which it created to serve its own replica. Force another
+      // full sync of the middle server, to test that case too.
       middle.client().text("REPLICAOF", "NO", "ONE");
       middle.client().text("SET", "own", "way");
       master.client().text("SET", "other", "way");
@@ -482,8 +482,8 @@ class FullSyncTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isZero();
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
-      // The crash loses the writes made since the last RDB save. The replica has those writes, so
-      // it needs a full sync.
+      // Replicate a write, and then kill the master. The master restarts from its last RDB, which
+      // lacks that write. The replica is then ahead of the master and needs a full sync.
       await()
           .atMost(TIMEOUT)
           .until(() -> {

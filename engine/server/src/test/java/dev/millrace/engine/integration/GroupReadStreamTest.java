@@ -43,7 +43,7 @@ class GroupReadStreamTest {
       assertThat(comparable(ours))
           .isEqualTo(comparable(twins.real()))
           .anyMatch(command -> command.startsWith("XCLAIM s g c2 0 3-1 TIME"));
-      // Millrace also propagates XGROUP SETID for a read without NOACK, which Redis does not. See
+      // Unlike Redis, Millrace propagates XGROUP SETID even if XREADGROUP has no NOACK option. See
       // docs/compatibility.md.
       assertThat(ours).contains("XGROUP SETID s g 1-1 ENTRIESREAD 1");
     }

@@ -66,8 +66,8 @@ class LaggingReplicaTest {
   }
 
   /**
-   * Simulates a full disk. Starts a base snapshot that reserves more space than the volume has, and
-   * returns that unfinished snapshot. AOF writes stall until the caller closes it.
+   * Simulates a full disk, by starting a base snapshot that reserves more space than the volume
+   * has. AOF writes stall until the caller closes the returned snapshot.
    */
   private BaseDraft claimTheVolume() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
@@ -155,7 +155,7 @@ class LaggingReplicaTest {
       assertThat(master.infoNumber("replication", "log_first_byte_offset"))
           .isGreaterThan(20 * MEGABYTE);
       // Wait until the master has disconnected the replica. The replica may reconnect before the
-      // test sees that, so also accept a new full sync as proof.
+      // test notices, so a second full sync also ends the wait.
       await()
           .atMost(Followers.PATIENCE)
           .until(() ->
@@ -174,8 +174,9 @@ class LaggingReplicaTest {
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitEqual(master, replica);
       RespClient client = master.client();
-      // Once the cron detects a stalled disk, the master replicates without waiting for AOF writes.
-      // Pause the cron, to check first that the master does wait until then.
+      // The master normally sends a write to replicas only after writing it to the AOF. It stops
+      // waiting for the AOF when the cron detects a stalled disk. Pause the cron, so that the test
+      // can observe the waiting first.
       client.text("DEBUG", "PAUSE-CRON", 1);
       client.text("WAITAOF", 1, 0, 0);
 
@@ -200,9 +201,9 @@ class LaggingReplicaTest {
 
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitEqual(master, replica);
-        // Confirm that the master could not write the snapshot file. Check this before the next
-        // write: the file's name contains the offset, and the test has blocked only the current
-        // name.
+        // Confirm that the master could not create the snapshot file. This check must come before
+        // the next SET. The file name contains the replication offset, so after a write the master
+        // would use a name that the test has not blocked.
         assertThat(master.infoNumber("persistence", "aof_base_size")).isZero();
         master.client().text("SET", "after", "v");
         Followers.awaitEqual(master, replica);

@@ -116,10 +116,10 @@ class LargeCollectionsTest {
   }
 
   /**
-   * Fills and deletes many small collections, so that the JIT compiles the code that converts a
-   * growing collection to its large encoding. That code runs only once per collection. Without the
-   * JIT, converting a 512-field listpack takes a millisecond on a slow machine, which would fail
-   * the test.
+   * Warms up the code that converts a growing collection to its large encoding. That code runs only
+   * once per collection, so this method fills and deletes many small collections. Before the JIT
+   * compiles it, converting a 512-field listpack takes a millisecond on a slow machine, which would
+   * fail the test.
    */
   private static void warm(RespClient client, Kind kind) {
     client.text("FLUSHALL");
@@ -131,7 +131,10 @@ class LargeCollectionsTest {
     awaitFreed(client);
   }
 
-  /** Repeats the command to distinguish inherent slowness from scheduling noise. */
+  /**
+   * Runs the command several times, and returns whether it was slow every time. A single slow run
+   * may just mean that the OS preempted the server.
+   */
   private static boolean isSlowEachTime(List<String> command, List<byte[]> elements) {
     RespClient client = server.client();
     boolean slow = true;

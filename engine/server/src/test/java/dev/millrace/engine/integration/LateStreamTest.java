@@ -21,8 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests servers that apply the replication stream after the expiry times in its commands have
- * passed.
+ * Tests servers that apply the replication stream so late that the TTLs in it have already expired.
  *
  * <p>For example, the master gives a key a short TTL, and removes the TTL before the key expires. A
  * server that applies both commands much later must not delete the key in between.

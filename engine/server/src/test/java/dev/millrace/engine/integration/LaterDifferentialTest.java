@@ -79,9 +79,9 @@ class LaterDifferentialTest {
       for (Peer replica : ourReplicas) {
         assertThat(values(replica)).as("the replica on %d", replica.port()).isEqualTo(expected);
       }
-      // Redis propagates some commands inexactly (see StreamLoad.isPropagatedExactlyByRedis), so
-      // its replicas may differ from it. Compare its Millrace replica with its Redis replica
-      // instead.
+      // The Redis master has two replicas: one Millrace and one Redis. Compare them with each other
+      // rather than with the master, because some commands make even a Redis replica differ from
+      // its master. See StreamLoad.isPropagatedExactlyByRedis.
       assertThat(values(millraceOfTheirs)).as("Redis's replicas").isEqualTo(values(redisOfTheirs));
       ours.stop();
       ours.restart();

@@ -21,9 +21,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a randomized consistency check of the write commands that Redis 7.0 lacks. There is no stock
- * server to compare with, so the master's data is the reference. A replica, a delayed replica and
- * the restarted master must all hold the same values and expiry times.
+ * Checks that the write commands added after Redis 7.0 replicate and persist correctly. It sends
+ * random commands to a master. A replica, a delayed replica and the restarted master must then all
+ * hold the same values and expiry times. The master's data is the reference, because there is no
+ * stock server to compare with.
  *
  * <p>Owned by: the test's thread.
  */
@@ -76,10 +77,10 @@ public final class LaterWrites {
   }
 
   /**
-   * Sends random writes to the master, and compares the data of all servers. Also fails if any
-   * write command newer than Redis 7.0 was never sent.
+   * Sends random writes to the master, and compares the data of all servers. Also checks that the
+   * run has used every write command that is newer than Redis 7.0.
    *
-   * @param mixed whether half of the commands are Redis 7.0 commands
+   * @param mixed if true, half of the commands are Redis 7.0 commands
    */
   public void run(int steps, boolean mixed) throws InterruptedException {
     try (InProcessServer master = InProcessServer.start("--repl-diskless-sync-delay", "0");
@@ -131,8 +132,8 @@ public final class LaterWrites {
 
   private void requireAllSent(Set<String> writes) {
     Set<String> later = new TreeSet<>(writes);
-    // Exempt CLUSTER FLUSHSLOT, because the server accepts it only from a master. SlotDeletionTest
-    // covers it.
+    // This test cannot send CLUSTER FLUSHSLOT, because a server accepts that command only from its
+    // master. SlotDeletionTest covers it.
     later.remove("cluster|flushslot");
     try (RealRedis redis = RealRedis.start()) {
       later.removeAll(writeCommands(redis));

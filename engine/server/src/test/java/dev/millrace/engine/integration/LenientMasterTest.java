@@ -120,8 +120,8 @@ class LenientMasterTest {
   }
 
   /**
-   * Returns the command as a stock master would propagate it. Only MSETEX changes: the master
-   * rewrites its last expiry option to PXAT, and leaves any earlier expiry options as they are.
+   * Returns the command as a stock master would propagate it. Only MSETEX is rewritten. If MSETEX
+   * has several expiry options, the master converts just the last one to PXAT.
    */
   private static Object[] propagated(Object[] command) {
     if (command[0].equals("MSETEX")) {

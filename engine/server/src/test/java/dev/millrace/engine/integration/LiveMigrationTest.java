@@ -69,10 +69,9 @@ class LiveMigrationTest {
   }
 
   /**
-   * Returns a random Redis Stream command that has the same effect on a Redis master and on its
-   * replicas. This excludes some commands, after which even a Redis replica differs from its
-   * master. {@link LaterDifferentialTest} covers those, by comparing a Millrace replica with a
-   * Redis replica.
+   * Returns a random Redis Stream command that Redis replicates exactly. Some commands make even a
+   * Redis replica differ from its master, so this method avoids them. {@link LaterDifferentialTest}
+   * covers those commands, by comparing a Millrace replica with a Redis replica.
    */
   private Object[] propagatedByRedis() {
     Object[] command = streams.later();

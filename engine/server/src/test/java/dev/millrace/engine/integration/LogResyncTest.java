@@ -130,9 +130,9 @@ class LogResyncTest {
   @Test
   @Tag("long")
   void l5_aReplicaAheadOfTheRecoveredMasterShouldGetAFullSync() throws Exception {
-    // The test simulates a power failure by truncating the AOF. A power failure can lose only bytes
-    // that were not fsynced, so use appendfsync no: the master then never records the end of its
-    // AOF as durable.
+    // The test simulates a power failure by truncating the AOF. A real power failure loses only
+    // bytes that were not fsynced. So use appendfsync no, to keep the master from recording the
+    // truncated bytes as fsynced.
     try (LiveServer master = LiveServer.start("--appendfsync", "no");
         RealRedis ahead = Followers.stock(master.port());
         RealRedis behind = Followers.stock(master.port())) {

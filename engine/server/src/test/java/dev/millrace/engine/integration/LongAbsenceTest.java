@@ -83,8 +83,8 @@ class LongAbsenceTest {
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitLink(replica);
         Followers.takeAway(master, replica);
-        // The replica misses both a clean restart and a crash of the master, so that one resync
-        // covers both cases.
+        // While the replica is away, restart the master twice: once cleanly and once after a crash.
+        // A single resync then tests both cases.
         missARestart(master, master::stop);
         missARestart(master, master::kill);
 
@@ -148,8 +148,8 @@ class LongAbsenceTest {
   }
 
   /**
-   * The p99 write latency before and during one resync. Each figure is the median of the p99 values
-   * of several time intervals.
+   * The p99 write latency before and during one resync. The test measures the p99 in several short
+   * time windows, and keeps the median.
    */
   private record Round(int number, long beforeNanos, long duringNanos, int windows) {
     boolean isUnstalled() {

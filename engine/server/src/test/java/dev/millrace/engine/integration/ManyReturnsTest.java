@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests a master from whose AOF many replicas resync at the same time. There are more replicas than
- * transfer threads, so some replicas must wait for their turn.
+ * Tests many replicas that resync from one master's AOF at the same time. The master has fewer
+ * transfer threads than replicas, so some replicas must wait for their turn.
  */
 @Timeout(180)
 @Tag("server")
@@ -32,7 +32,8 @@ class ManyReturnsTest {
    * the caller reads it.
    */
   private static RespClient returning(int port, String id) {
-    // Use a small receive buffer, so that the transfer cannot finish before the test reads.
+    // Use a small receive buffer, so that the master's transfer blocks until the test starts
+    // reading.
     RespClient replica = RespClient.connect(port, RECEIVE_BUFFER_BYTES);
     assertThat(replica.text("REPLCONF", "capa", "psync2")).isEqualTo("OK");
     assertThat(replica.text("PSYNC", id, "1")).isEqualTo("CONTINUE " + id);

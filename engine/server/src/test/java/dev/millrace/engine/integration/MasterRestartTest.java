@@ -30,7 +30,9 @@ class MasterRestartTest {
     return InProcessServer.start(Files.createDirectories(parent.resolve(name)), arguments);
   }
 
-  /** Starts the master on the fixed port in {@link #FOLLOWS}. */
+  /**
+   * Starts the master. It always uses the same port, which the replicas get from {@link #FOLLOWS}.
+   */
   private InProcessServer master() throws IOException {
     return start("master", "--port", FOLLOWS[1].split(" ")[1]);
   }
@@ -84,8 +86,8 @@ class MasterRestartTest {
       delete(log);
       copy(backup, log);
       try (InProcessServer master = master()) {
-        // Write until the restored master is ahead of the replicas, so that their PSYNC offsets
-        // look valid.
+        // Write until the restored master's offset exceeds the offsets of the replicas. The master
+        // then cannot reject their PSYNC just because the offset is too high.
         Traffic.set(master.port(), "other", 20, 20, 20_000);
         Signals.thaw(stock.processId());
         try (InProcessServer ours = start("ours", FOLLOWS)) {

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests MILLRACE DIGEST, which compares two nodes at one offset and locates differing keys. */
+/**
+ * Tests MILLRACE DIGEST, which hashes the dataset at one replication offset. Comparing the digests
+ * of two servers shows which keys differ.
+ */
 @Tag("server")
 class MillraceDigestTest {
   private static final String[] COMMANDS = {
@@ -131,8 +134,8 @@ class MillraceDigestTest {
   }
 
   /**
-   * Like DEBUG DIGEST, the overall digest ignores expiry times and stream metadata such as consumer
-   * groups. The digests from the PARTS option include them.
+   * The main digest ignores expiry times and Redis Stream metadata such as consumer groups, just as
+   * DEBUG DIGEST does. The PARTS option returns additional digests, which do cover that data.
    */
   @ParameterizedTest
   @CsvSource(

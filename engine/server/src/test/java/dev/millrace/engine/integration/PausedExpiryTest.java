@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests a transaction that runs CLIENT PAUSE and then writes to an expired key. A pause normally
- * stops the deletion of expired keys, but that must take effect only after the transaction has
- * ended.
+ * Tests a transaction that runs CLIENT PAUSE and then writes to an expired key. A paused server
+ * normally does not delete expired keys. Within this transaction, however, the server must still
+ * delete the key before it runs the write.
  */
 @Timeout(60)
 @Tag("server")

@@ -23,8 +23,8 @@ class PromptWaitTest {
   private static final int WAITS = 400;
 
   /**
-   * How much slower WAIT may become under heavy writes. This is half of the time for which the
-   * master holds data back to batch it.
+   * The extra WAIT latency that the test tolerates under heavy writes. It is half of the master's
+   * batching delay, so the test fails if WAIT suffers that delay.
    */
   private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 

@@ -17,8 +17,8 @@ final class RandomArguments {
   static final int DATABASES = 3;
 
   /**
-   * The maximum of the short TTLs that the template argument {@code soon} generates. Results with
-   * such TTLs depend on timing, so tests that compare replies with Redis do not use that argument.
+   * The longest TTL that the template argument {@code soon} generates. Such short TTLs make replies
+   * depend on timing, so tests that compare replies with Redis avoid that argument.
    */
   static final int SOON_MILLIS = 10;
 
@@ -29,16 +29,16 @@ final class RandomArguments {
   };
 
   /**
-   * The generator occasionally gives a command a key of the wrong type, but it never replaces a key
-   * with one of these prefixes. "lex" keys hold sorted sets with equal scores, and "seq" keys hold
-   * lists. On other values, the commands that use these keys would give unordered or random
-   * replies, which cannot be compared.
+   * The prefixes of the keys that the generator never swaps for a key of the wrong type, as it
+   * occasionally does with other keys. "lex" keys hold sorted sets with equal scores, and "seq"
+   * keys hold lists. Some commands need exactly such a value. On any other value their replies
+   * would be unordered or random, and could not be compared.
    */
   private static final List<String> ALWAYS_OF_A_KIND = List.of("lex", "seq");
 
   /**
-   * Returns whether the argument is a key that must not be replaced by a random other argument.
-   * {@link #ALWAYS_OF_A_KIND} explains why.
+   * Returns whether the argument is a key with one of the prefixes in {@link #ALWAYS_OF_A_KIND}.
+   * The caller must not replace such a key with a random argument.
    */
   static boolean isAlwaysOfAKind(Object argument) {
     return ALWAYS_OF_A_KIND.stream().anyMatch(kind -> argument.toString().startsWith(kind + ":"));

@@ -176,7 +176,8 @@ class RdbChannelTest {
         InProcessServer replica =
             InProcessServer.start(directory, "--replica-full-sync-buffer-limit", "1mb")) {
       replica.follow(master.port());
-      // The replica stops reading at the buffer limit; the rest stays on the master.
+      // While it waits for the RDB, the replica buffers the replication stream. It must stop
+      // reading when that buffer reaches its limit.
       await()
           .atMost(TIMEOUT)
           .until(() ->
@@ -274,8 +275,8 @@ class RdbChannelTest {
   }
 
   /**
-   * Returns the fake master's script for the RDB channel, which sends the RDB with an EOF marker,
-   * as in a diskless sync.
+   * Returns a script that plays the master's side of the RDB channel. The script sends the RDB with
+   * an EOF marker, as in a diskless sync.
    */
   private static ScriptedMaster.Script base(CountDownLatch hold) {
     return link -> {

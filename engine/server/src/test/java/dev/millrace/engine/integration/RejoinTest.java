@@ -113,8 +113,8 @@ class RejoinTest {
   }
 
   /**
-   * Promotes a replica that has missed some writes. First syncs the replica, then breaks its link
-   * and runs the writes on the old master.
+   * Simulates a failover that loses writes. Syncs the replica, breaks its link, runs the given
+   * writes on the old master, and then promotes the replica.
    */
   private static void promoteWithout(Peer old, SlowLink link, Peer next, Runnable missed) {
     next.follow(link.port());
@@ -199,8 +199,8 @@ class RejoinTest {
       long copies = third.infoNumber("stats", "sync_full");
       long copiesOfFirst = first.infoNumber("stats", "sync_full");
 
-      // The first server has writes that the new master lacks, and it has replicated them to its
-      // own replica. Both must therefore roll back.
+      // The first server has writes that the new master lacks, and so does the replica chained to
+      // it. The first server and its replica must therefore both roll back.
       first.follow(third.port());
       Followers.awaitEqual(third, first, chained);
       assertThat(third.infoNumber("stats", "sync_full")).as(() -> resyncs(third)).isEqualTo(copies);
@@ -212,8 +212,8 @@ class RejoinTest {
   }
 
   /**
-   * A rollback needs a base snapshot from before the divergence point. An AOF rewrite keeps that
-   * snapshot if aof-retention-size allows.
+   * A rollback needs a base snapshot from before the divergence point. After an AOF rewrite, the
+   * server keeps that older snapshot only if it fits within aof-retention-size.
    */
   @ParameterizedTest
   @CsvSource({"1gb,0,", "0,1,no base from before the divergence point is retained"})

@@ -189,8 +189,7 @@ final class ReplicationChain implements AutoCloseable {
           .atMost(Followers.PATIENCE)
           .until(() -> millrace.infoNumber("replication", "log_written_offset") >= offset);
       Path log = millrace.logDirectory();
-      // The AOF may already end after this offset, because a key may have expired meanwhile and
-      // added a DEL.
+      // The AOF may have grown since the offset was read, because an expiring key appends a DEL.
       assertThat(Segments.end(log)).isGreaterThanOrEqualTo(offset);
       if (first == null) {
         first = log;

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Compares two replies using the comparison mode that the command requires. */
+/**
+ * Compares the replies of two servers to one command. The caller chooses how strictly, for example
+ * byte by byte or ignoring the order of elements.
+ */
 final class Replies {
   /** Tolerance when comparing timestamps from two servers. */
   private static final long CLOCK_MILLIS = 60_000;

@@ -329,7 +329,7 @@ class RestartTest {
       String digest = server.digest();
       server.stop();
 
-      // Give Redis a copy, because it truncates and appends to the files.
+      // Give Redis a copy of the AOF directory, because Redis modifies the files that it loads.
       Path copy = Files.createDirectory(directory.resolve("copy"));
       copy(server.logDirectory(), copy.resolve("appendonlydir"));
       String[] stock = {"--appendonly", "yes", "--enable-debug-command", "yes"};

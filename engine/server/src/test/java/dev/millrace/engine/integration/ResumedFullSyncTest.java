@@ -227,8 +227,9 @@ class ResumedFullSyncTest {
 
     Path base = BrokenSync.files(master.logDirectory(), "base-").getFirst();
     byte[] before = Files.readAllBytes(base);
-    // Rewrite the AOF until the new snapshot differs from the old one. The data is the same, so the
-    // test relies on the timestamp in the RDB header, which changes only once per second.
+    // Rewrite the AOF until the new snapshot differs from the old one. The data has not changed, so
+    // only the timestamp in the RDB header can differ. That timestamp is in seconds, so several
+    // rewrites may be needed.
     await()
         .atMost(Followers.PATIENCE)
         .until(() -> {
@@ -265,8 +266,8 @@ class ResumedFullSyncTest {
 
   @Test
   void l5_aCorruptPartialRdbIsNeverInstalled() throws IOException {
-    // Disable the RDB checksum, so that only the verification of resumed transfers can detect the
-    // corruption.
+    // The replica verifies a resumed transfer separately from the RDB checksum. Disable the RDB
+    // checksum, to test that this verification alone detects the corruption.
     InProcessServer master = start("master", "--rdbchecksum", "no");
     InProcessServer replica = start("replica", "--rdbchecksum", "no");
     replica.client().text("SET", "old", "data");

@@ -90,7 +90,8 @@ class ResyncAuditTest {
       assertThat(psyncReply(master, id, between)).isEqualTo("CONTINUE");
       assertThat(psyncReply(master, id, between + 3)).isEqualTo("FULLRESYNC");
       assertThat(newest(client)).containsEntry("rule", "within-command");
-      // Push the offset out of the backlog, so that it is looked up in the AOF.
+      // Write until these offsets are no longer in the backlog. The master must then check them
+      // against the AOF.
       for (int i = 0; i < 200; i++) {
         client.text("SET", "k" + i, "v".repeat(20_000));
       }

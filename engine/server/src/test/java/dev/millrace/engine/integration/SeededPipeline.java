@@ -13,25 +13,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A random pipeline of commands, generated from a seed. It also defines how the client reads the
- * replies and how the client disconnects.
+ * A random pipeline of commands, generated from a seed. This record also defines how the client
+ * reads the replies and how it disconnects.
  *
  * <p>Each write is a transaction that also increments {@link #STEPS_KEY}, so a test can tell how
  * many writes the server has run.
  *
- * @param index selects the pipeline's size and the kind of disconnect; 0 to 15 cover every
- *     combination
- * @param writesMax maximum number of writes; the pipeline stops before exceeding it
+ * @param index selects the size of the pipeline and the kind of disconnect. There are four of each,
+ *     so the values 0 to 15 cover every combination.
+ * @param writesMax the maximum number of writes in the pipeline
  */
 record SeededPipeline(long seed, int index, int writesMax) {
   static final String STEPS_KEY = "steps";
 
-  /** The lowest index that selects the largest pipeline size. */
+  /** Pipelines with an index from this value up to 15 have the largest size. */
   static final int FIRST_LARGE = 12;
 
   /**
-   * The maximum number of steps for each pipeline size. The largest pipeline overflows both the
-   * server's reply buffer and the socket's request buffers.
+   * The maximum number of steps for each of the four pipeline sizes. A step is one read or one
+   * write. At the largest size, the replies overflow the server's reply buffer, and the requests
+   * overflow the socket buffers.
    */
   private static final int[] STEPS_MAX = {3, 100, 2_000, 24_000};
 
@@ -84,8 +85,8 @@ record SeededPipeline(long seed, int index, int writesMax) {
   }
 
   /**
-   * Sends the pipeline, and reads replies until the server closes the connection. If the client is
-   * to reset the connection, it reads no replies.
+   * Sends the pipeline, and reads replies until the server closes the connection. With {@link
+   * Ending#RESET}, returns without reading any reply.
    */
   Received converse(Socket socket, Ending ending) throws Exception {
     socket.setSoTimeout(TIMEOUT_MILLIS);
@@ -130,9 +131,10 @@ record SeededPipeline(long seed, int index, int writesMax) {
     OutputStream out =
         new BufferedOutputStream(socket.getOutputStream(), random.nextInt(1_000, 100_000));
     int steps = random.nextInt(stepsMax() * 7 / 8, stepsMax() + 1);
-    // Use a blocking command only if the pipeline ends with QUIT, because the other endings could
-    // not be compared. Closing the connection would cancel the blocked command. And Redis 8.8 never
-    // reports a protocol error that it reads together with a blocking command.
+    // Include a blocking command only if the pipeline ends with QUIT. With any other ending, the
+    // two servers could not be compared. A half-close or a reset would cancel the blocked command.
+    // A protocol error would go unreported, if Redis 8.8 read it together with the blocking
+    // command.
     boolean mayBlock = ending() == Ending.QUIT;
     int writes = 0;
     for (int step = 0; step < steps; step++) {

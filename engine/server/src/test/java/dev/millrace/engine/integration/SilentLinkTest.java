@@ -32,8 +32,8 @@ class SilentLinkTest {
   private static final int TIMEOUT_SECONDS = 4;
 
   /**
-   * Extra time that the tests allow for detecting a timeout, in case the machine is busy. It comes
-   * on top of the one second by which any server may be late.
+   * Any server may detect a timeout one second late. The tests allow this many additional seconds,
+   * in case the machine is busy.
    */
   private static final int GRACE_SECONDS = 3;
 
@@ -66,7 +66,8 @@ class SilentLinkTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
-      // Poll, because saving the replica's position briefly opens another descriptor.
+      // Check that no file descriptor has leaked. Retry, because the master briefly opens a file to
+      // save the replica's offset.
       await().until(() -> descriptors(master) <= descriptors);
     }
   }
@@ -93,7 +94,8 @@ class SilentLinkTest {
       await()
           .atMost(Followers.PATIENCE)
           .until(() -> "up".equals(replica.infoField("replication", "master_link_status")));
-      // Also wait for the replica's second connection, which measures the age of its data.
+      // The replica opens a second connection to the master, to measure how old its data is. Wait
+      // for that connection before counting file descriptors.
       await()
           .atMost(Followers.PATIENCE)
           .until(() -> replica.infoNumber("replication", "master_data_age_ms") >= 0);
@@ -116,7 +118,8 @@ class SilentLinkTest {
           .contains("Successful partial resynchronization with master.");
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
-      // Poll, because saving the age of the data briefly opens another descriptor.
+      // Check that no file descriptor has leaked. Retry, because the replica briefly opens a file
+      // to save the age of its data.
       await().until(() -> descriptors(replica) <= descriptors);
     }
   }
@@ -192,8 +195,8 @@ class SilentLinkTest {
       await().atMost(Followers.PATIENCE).until(() -> master.asked().contains("PING"));
       master.then(ScriptedMaster.Link::stay);
       replica.client().text("CONFIG", "SET", "repl-timeout", "1");
-      // A second PING shows that the replica has timed out and reconnected. With the original
-      // timeout, that would take 60 seconds.
+      // Each handshake starts with PING, so a second PING shows that the replica has timed out and
+      // reconnected. If the replica ignored the new timeout, it would wait 60 seconds.
       awaitWithin(() -> master.asked().stream().filter("PING"::equals).count() == 2);
     }
   }

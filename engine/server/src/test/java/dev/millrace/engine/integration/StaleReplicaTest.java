@@ -123,8 +123,9 @@ class StaleReplicaTest {
       long left = replica.offset();
       replica.stop();
       Traffic.set(master.port(), "key", 4000, 1000, 4 * GAP_BYTES);
-      // Set a very low transfer rate. The master verifies a segment before sending it, and the rate
-      // limit must not apply to that step. Otherwise the resync would not start for many minutes.
+      // Set a very low transfer rate. The master reads and verifies a segment before sending it. If
+      // the rate limit also applied to this verification, the resync would not start for many
+      // minutes.
       master.client().text("CONFIG", "SET", "repl-transfer-max-rate", 2000);
 
       replica.restart();

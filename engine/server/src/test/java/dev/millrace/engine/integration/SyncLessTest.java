@@ -119,8 +119,8 @@ class SyncLessTest {
 
   /**
    * With {@code repl-sync-less}, the replica skips the full sync. Its AOF therefore holds the
-   * master's new writes, but not the dataset that those writes were made on. When the replica is
-   * promoted, it must recreate its AOF.
+   * master's new writes, but lacks the master's earlier data. When the replica is promoted, it must
+   * recreate its AOF.
    */
   @Test
   void writesAfterPromotionShouldSurviveARestart() {

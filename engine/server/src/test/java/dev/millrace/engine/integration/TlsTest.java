@@ -362,8 +362,8 @@ class TlsTest {
 
       certificates.write("server", certificates.issue("renewed", 10));
       assertThat(server.client().text("CONFIG", "SET", "tls-cert-file", file)).isEqualTo("OK");
-      // INFO reports the certificate that expires first. That is now the CA certificate, which
-      // expires within a day.
+      // INFO reports the earliest expiry among all certificates. After the renewal, the CA
+      // certificate is the first to expire, within a day.
       assertThat(server.infoNumber("server", "tls_cert_expires_in_seconds")).isBetween(1L, day);
 
       certificates.write("server", certificates.issue("old", -2));
@@ -428,8 +428,8 @@ class TlsTest {
           stalled.add(socket);
           socket.getOutputStream().write(beginning);
         }
-        // A new client must still be served. By the time it gets its reply, the server has also
-        // read the input of the stalled clients, so their memory can be measured.
+        // The server must still serve a new client. This PING also gives the server time to read
+        // the input of the stalled clients, before the test measures their memory.
         assertThat(ping(client)).isEqualTo("+PONG");
         assertThat((usedHeapBytes() - before) / (STALLED / beginnings.size()))
             .as("held for each that sent %d bytes", beginning.length)
@@ -446,8 +446,8 @@ class TlsTest {
   }
 
   /**
-   * Returns the heap usage after a GC. Off-heap memory is not measured: an incomplete TLS record
-   * occupies just one fixed-size buffer there.
+   * Returns the heap usage after a GC. There is no need to measure off-heap memory, because an
+   * incomplete TLS record uses only one off-heap buffer of fixed size.
    */
   private static long usedHeapBytes() {
     System.gc();

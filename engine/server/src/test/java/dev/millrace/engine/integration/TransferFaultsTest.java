@@ -208,8 +208,8 @@ class TransferFaultsTest {
   }
 
   /**
-   * Returns the server's CPU time in 10 ms ticks. Excludes JIT compiler threads, which stay busy
-   * for a while after load.
+   * Returns the server's CPU time in 10 ms ticks. Excludes the JIT compiler threads, because they
+   * keep working for a while after the traffic has stopped.
    */
   private static long cpuTicks(LiveServer server) throws IOException {
     Path all = Path.of("/proc/" + server.processId() + "/task");

@@ -72,8 +72,10 @@ class YearOfUseTest {
   }
 
   /**
-   * Asserts that a metric does not grow. Its peak in the last third of the run may exceed its peak
-   * in the middle third by at most {@code spare}.
+   * Asserts that a metric does not grow over time. Compares its peak in the last third of the run
+   * with its peak in the middle third.
+   *
+   * @param spare the growth to tolerate
    */
   private static void assertFlat(
       String what, List<Footprint> days, ToLongFunction<Footprint> figure, long spare) {
@@ -124,8 +126,8 @@ class YearOfUseTest {
   }
 
   /**
-   * Returns allocated disk space rather than file size, because the AOF's metadata files (the
-   * ledger) are sparse.
+   * Returns the disk space that the directory occupies. Adding up the file sizes would give too
+   * much, because the AOF's metadata files are sparse.
    */
   private static long bytesIn(Path directory) {
     String said =

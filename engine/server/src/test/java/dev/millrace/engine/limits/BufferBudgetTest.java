@@ -8,8 +8,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BufferBudgetTest {
   @ParameterizedTest
   @CsvSource({
-    // All values are in MB. The first two are the machine's memory and maxmemory. The other two are
-    // the expected totals of client buffers at which the server pauses clients and closes clients.
+    // The columns, all in MB: machine memory, maxmemory, and the two expected limits on the total
+    // size of client buffers. The server pauses clients at the first limit, and closes clients at
+    // the second.
     "16384, 0, 512, 8192",
     "16384, 100, 64, 1024",
     "16384, 4096, 256, 4096",

@@ -181,8 +181,8 @@ class ClientMemoryTest {
       long most = 0;
       for (int i = 0; i < 5000 && most + 4096 <= limit; i++) {
         client.text("SET", "key:" + i, "x");
-        // usedMemory() runs INFO, which has a large reply. The server must release that reply
-        // before the next SET, so that it causes no eviction.
+        // usedMemory() runs INFO, which has a large reply. If the server still counted that reply
+        // as used memory, the next SET would evict keys too early.
         most = usedMemory(client);
       }
       assertThat(most).isGreaterThan(limit - 4096);
@@ -208,9 +208,10 @@ class ClientMemoryTest {
         }
       }
 
-      // The server reads about 100 KB of requests at once. If those counted towards maxmemory, the
-      // OOM error would have come 100 KB too early. Allow a margin of 40 KB, because a rehash may
-      // have freed its old table since the error.
+      // Check that the server really was almost full when it replied OOM. It reads about 100 KB of
+      // requests at once, so counting them towards maxmemory would cause the error 100 KB too
+      // early. Allow a margin of 40 KB, because a rehash may have freed its old table since the
+      // error.
       assertThat(usedMemory(client)).isGreaterThan(limit - 40 * 1024);
     }
   }

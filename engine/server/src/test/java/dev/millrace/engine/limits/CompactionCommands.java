@@ -163,8 +163,8 @@ final class CompactionCommands {
   }
 
   /**
-   * Returns a random command that acts on a whole key, such as RENAME. It may replace a partially
-   * compacted value with a value of another type.
+   * Returns a random command that acts on a whole key, such as RENAME. Such a command may change a
+   * key's type while compaction is partway through the key's value.
    */
   private List<Object> wholeKey() {
     char kind = KINDS.charAt(random.nextInt(KINDS.length()));

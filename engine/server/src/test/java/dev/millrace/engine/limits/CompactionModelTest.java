@@ -36,10 +36,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Interleaves random commands and snapshots with a memory compaction that moves every block. The
- * results must match a second keyspace that never compacts. The checks enabled by {@link
- * Memory#CHECKED} detect stale addresses and leaks. With an odd seed, keys are stored by hash slot,
- * as on a cluster node.
+ * Checks that memory compaction does not change any data. The test runs random commands and
+ * snapshots on two keyspaces, and the results must match. One keyspace is compacted constantly,
+ * which moves every memory block. The other is never compacted.
+ *
+ * <p>The checks enabled by {@link Memory#CHECKED} detect stale addresses and leaks. With an odd
+ * seed, keys are stored by hash slot, as on a cluster node.
  */
 class CompactionModelTest {
   private static final int SNAPSHOTS = 3;
@@ -113,8 +115,8 @@ class CompactionModelTest {
 
     private void step() {
       both(commands.next());
-      // Usually run only a few compaction steps, so that commands meet partially compacted values.
-      // Sometimes run many, so that compaction passes finish.
+      // Usually run only a few compaction steps, so that the next command may find a value half
+      // compacted. Sometimes run many steps, so that compaction gets through the whole keyspace.
       for (int i = random.nextInt(random.nextInt(8) == 0 ? 800 : 4); i > 0; i--) {
         passes += compaction.step(1) ? 0 : 1;
       }
@@ -150,8 +152,8 @@ class CompactionModelTest {
     }
 
     /**
-     * Advances the clock and runs active expiry. This exercises the expiry tables for keys and hash
-     * fields, which nothing else scans.
+     * Advances the clock and runs active expiry. This checks that compaction has left the expiry
+     * tables of keys and hash fields intact. No other part of the test scans those tables.
      */
     private static void expireAll(CommandRunner runner) {
       runner.advanceMillis(TimeUnit.HOURS.toMillis(1));
@@ -227,7 +229,10 @@ class CompactionModelTest {
       return walk.advance(1) || entries.isWritingValues();
     }
 
-    /** Completes the snapshot and returns its digests, which cover TTLs and consumer groups. */
+    /**
+     * Finishes the snapshot, and returns digests of its contents. The digests also cover TTLs and
+     * consumer groups.
+     */
     Map<Integer, String> finish() throws Exception {
       while (!channel.hasRoom() || advance()) {
         assertThat(channel.hasFailed()).isFalse();

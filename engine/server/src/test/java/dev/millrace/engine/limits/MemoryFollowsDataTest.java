@@ -21,8 +21,9 @@ class MemoryFollowsDataTest {
   private static final String FILLER = "x".repeat(500);
 
   /**
-   * The kinds of data, each with command templates that add and delete one item. In a template,
-   * {@code #} stands for a number, and {@code $} for that number followed by long padding.
+   * The kinds of data to test. Each has two command templates: one adds an item, and the other
+   * deletes it. In a template, {@code #} stands for the item's number, and {@code $} for a long
+   * value that starts with that number.
    */
   enum Kind {
     KEYS("SET k# $ EX 1000", "DEL k#"),
@@ -101,8 +102,8 @@ class MemoryFollowsDataTest {
       }
       SlabAllocator memory = runner.memory();
       BlockMover mover = BlockMover.ofAllSlabs(memory);
-      // Compaction finishes pending rehashes, which frees blocks. Run an extra pass first, so that
-      // the used memory stays constant during the measured pass.
+      // The assertion requires that used memory does not change during the compaction pass. A pass
+      // frees memory if it finishes a pending rehash, so run an extra pass first.
       compact(runner, BlockMover.ofSparseSlabs(memory));
 
       compact(runner, mover);

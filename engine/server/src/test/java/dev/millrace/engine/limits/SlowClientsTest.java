@@ -43,8 +43,8 @@ class SlowClientsTest {
   private static final long REPLY_BYTES = (long) VALUE_BYTES + "$30000\r\n\r\n".length();
 
   /**
-   * The number of GETs in a pipeline. It is so large that the unread replies exceed the server's
-   * limit, and that the requests still waiting at that point fill the socket buffers.
+   * The number of GETs in a pipeline. The first GETs produce enough unread replies to exceed the
+   * server's limit. The remaining GETs are enough to fill the socket buffers.
    */
   private static final int GETS = 5_000;
 
@@ -182,8 +182,8 @@ class SlowClientsTest {
       assertThat(server.client().text("SET", "x", "1")).isEqualTo("OK");
       assertThat(sumOverClients(server, "omem")).as("not 64 MB each").isLessThan(100 << 20);
       assertThat(server.infoNumber("memory", "mem_not_counted_for_evict")).isGreaterThan(64 << 20);
-      // The other readers have used up the shared reply buffer limit, but the last reader must
-      // still make progress.
+      // All clients share one budget for unread replies, and the other clients have used it up. The
+      // last client must still get all its replies once it starts reading.
       skipReplies(readers.getLast(), GETS);
       assertThat(server.infoNumber("stats", "evicted_keys")).isZero();
     }
@@ -191,8 +191,8 @@ class SlowClientsTest {
 
   @Test
   void l7_shouldCloseClientsAboveTheTotalBufferLimit() {
-    // The limit on the total size of client buffers depends on how much RAM maxmemory leaves free.
-    // Set a huge maxmemory to get the lowest possible limit, 256 MB.
+    // The server limits the total size of all client buffers, based on the RAM that is left over
+    // after maxmemory. A huge maxmemory gives the lowest possible limit, 256 MB.
     try (InProcessServer server = start("--maxmemory", "1000000gb")) {
       server.client().call("SETRANGE", "large", Integer.toString(100 << 20), "x");
       List<RespClient> readers = new ArrayList<>();

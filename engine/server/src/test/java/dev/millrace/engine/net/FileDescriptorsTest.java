@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 class FileDescriptorsTest {
   private static final String PING = "PING\r\n";
-  // The server's file descriptor limit. The jars on the test class path need about 200, and are
-  // opened lazily.
+  // The server's file descriptor limit. It leaves room for the jars on the test class path, which
+  // the JVM opens lazily and which need about 200 descriptors.
   private static final int DESCRIPTORS = 360;
   private static final int WINDOWS = 8;
   private static final long WINDOW_MILLIS = 1500;
@@ -69,7 +69,8 @@ class FileDescriptorsTest {
         least = taken.compareTo(least) < 0 ? taken : least;
       }
       assertThat(least).isLessThan(Duration.ofMillis(WINDOW_MILLIS / 2));
-      // Excess clients were rejected and closed. New ones are accepted once descriptors are free.
+      // The server must have closed the connections that exceeded its descriptor limit. It must
+      // accept new connections again once descriptors are free.
       try (RawClient refused = clients.removeLast()) {
         assertThat(refused.rest(5000).closed()).isTrue();
       }

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests which addresses are reachable when the server binds IPv6 addresses. Each case runs in an
- * isolated network namespace, which has {@code ::1} even if the host does not.
+ * Tests at which addresses a client can reach a server that binds IPv6 addresses. Each case runs in
+ * its own network namespace, so that {@code ::1} is available even if the host lacks it.
  */
 @Tag("long")
 @Tag("server")

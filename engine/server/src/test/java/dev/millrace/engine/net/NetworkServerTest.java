@@ -254,8 +254,8 @@ class NetworkServerTest {
   @EnumSource(TransportChoice.class)
   void shouldReportADisconnectWhileABatchIsSuspended(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
-      // PARK suspends the client's pipeline. Vary whether the client waits for that before it
-      // disconnects, and whether it sends another command after PARK.
+      // The PARK command suspends the client's pipeline. Some clients disconnect immediately, and
+      // others wait until they are suspended. Some also send another command after PARK.
       for (int i = 0; i < 20; i++) {
         RawClient client = new RawClient(server.server.port());
         client.send("PARK\r\n" + (i % 2 == 0 ? "" : PING));
@@ -311,7 +311,8 @@ class NetworkServerTest {
           .isEqualTo(new String(content, StandardCharsets.ISO_8859_1));
       int all = slices;
       await().until(() -> released.get() == all && connection.bytesOutstanding() == 0);
-      // A buffer that is written after a disconnect is dropped, but must still be released.
+      // Write a buffer after the client has disconnected. The connection cannot send the buffer,
+      // but must still release it.
       client.socket.close();
       awaitDisconnects(server, 1);
       connection.write(view.duplicate().limit(100).position(0), released::incrementAndGet);
@@ -329,8 +330,8 @@ class NetworkServerTest {
         FileChannel file = FileChannel.open(path)) {
       client.send("BIG 500000\r\n");
       Connection connection = onlyConnection(server);
-      // takeSocket() waits only for output that is already queued, so it could overtake the reply
-      // to BIG. Wait until the server has sent that reply.
+      // Wait until the server has sent the reply to BIG. takeSocket() waits only for replies that
+      // are already queued, so an earlier call could take the socket before that reply exists.
       await().until(() -> server.server.traffic().bytesWritten() >= 500_000);
       Thread reader = new Thread(() -> readQuietly(client, 500_000));
       reader.start();
@@ -422,8 +423,8 @@ class NetworkServerTest {
   }
 
   /**
-   * Returns this machine's IPv4 addresses. A local connection to such an address uses the same
-   * address as its source.
+   * Returns this machine's IPv4 addresses. When the test connects to one of them, the server sees
+   * that same address as the client's address.
    */
   private static List<InetAddress> addresses() throws IOException {
     return NetworkInterface.networkInterfaces()

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests whether an event loop wakes the executor on the loop's own CPU core or on another core.
- * Uses a fake clock.
+ * Tests how an event loop chooses where to wake the executor: on the loop's own CPU core, or on
+ * another core. Uses a fake clock.
  */
 class OfferingTest {
   private static final long MICROS = 1000;
@@ -70,8 +70,9 @@ class OfferingTest {
   }
 
   /**
-   * Simulates unpipelined requests that arrive 100 µs apart. The second argument is the time
-   * between two requests of the same client.
+   * Simulates unpipelined requests that arrive 100 µs apart.
+   *
+   * @param nanosBetweenAClients the time between two requests from the same client
    */
   private void serve(int requests, long nanosBetweenAClients) {
     for (int i = 0; i < requests; i++) {

@@ -27,8 +27,8 @@ class PollingTest {
   }
 
   /**
-   * Simulates a request, its reply and the client's think time. Returns whether the event loop
-   * busy-polled.
+   * Simulates one request, its reply, and the pause before the client's next request. Returns
+   * whether the event loop busy-polled.
    */
   private boolean request(long replyMicrosIfPolled, long thinkMicros) {
     boolean polled = polling.begin(now, now + LIMIT);

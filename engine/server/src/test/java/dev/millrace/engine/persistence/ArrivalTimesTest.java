@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Tests the mapping from arrival times to replication offsets. */
+/** Tests looking up how much of the replication stream had arrived by a given time. */
 class ArrivalTimesTest {
   private static final int STEPS = 200_000;
 

@@ -46,7 +46,10 @@ class BaseRequestsTest {
     on.close();
   }
 
-  /** Acts as the executor until the AOF has finished changing state and no snapshot is running. */
+  /**
+   * Runs the executor's work on the test thread, until the AOF is in a stable state and no snapshot
+   * is running.
+   */
   private void settle() {
     await()
         .pollInSameThread()

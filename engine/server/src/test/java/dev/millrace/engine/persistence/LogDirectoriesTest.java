@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests several servers that use the same {@code dir}. Only one of them may own the AOF in that
- * directory. Apart from that rule, servers can share a directory as they can in Redis.
+ * Tests several servers that use the same {@code dir}. As in Redis, servers may share a directory.
+ * However, only one of them may own the AOF in that directory.
  */
 @Timeout(60)
 @Tag("server")

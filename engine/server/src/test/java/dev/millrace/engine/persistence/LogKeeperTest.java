@@ -98,8 +98,8 @@ class LogKeeperTest {
     change.failed("no such directory");
     assertThat(on.keeper.purpose()).isEqualTo(Purpose.NONE);
     assertThat(on.keeper.isKept()).isTrue();
-    // Check that the failed switch released its reference to the backlog. Otherwise restartAt()
-    // would throw.
+    // restartAt() throws if anything still references the backlog. This call therefore checks that
+    // the failed attempt has released its reference.
     on.backlog.restartAt(1000);
   }
 

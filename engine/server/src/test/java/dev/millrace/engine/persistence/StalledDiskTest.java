@@ -52,8 +52,8 @@ class StalledDiskTest {
   }
 
   /**
-   * Simulates a stalled disk by starting a base snapshot that reserves more space than the volume
-   * has. AOF writes stall until the returned draft is closed.
+   * Simulates a stalled disk, by starting a base snapshot that reserves more space than the volume
+   * has. AOF writes stall until the returned snapshot is closed.
    */
   private BaseDraft stall() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();

@@ -106,13 +106,17 @@ public final class StreamOnDisk implements AutoCloseable {
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
         .until(() -> {
-          // Publish again, in case the ring buffer was full at the previous attempt.
+          // Notify the AOF writer of the current offset again. An earlier notification may have
+          // been skipped because the ring buffer was full.
           stream.publish();
           return disk.require().writtenOffset() == stream.offset();
         });
   }
 
-  /** Waits until all consumers have read the whole replication stream. */
+  /**
+   * Waits until every thread that consumes the replication stream, such as the AOF writer, has
+   * reached the end of the stream.
+   */
   void awaitDrained() {
     await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(stream::isDrained);
   }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which replies and how much of the replication stream a node may send, as a follower and as
- * a leader.
+ * Tests how the commit offset limits what a leader or a follower may send. The limit applies to
+ * replies and to the replication stream.
  */
 class CommitOffsetTest {
   private static final class Node implements CommitOffset.Source {

@@ -11,7 +11,10 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps the real {@link ReplyGate} for simulations, using a separate client for each reply. */
+/**
+ * Lets a simulation use the real {@link ReplyGate}, which holds replies back until their writes are
+ * committed. Each reply gets its own dummy client.
+ */
 public final class GatedReplies {
   private static final ReplyPool POOL = new ReplyPool();
 
@@ -43,10 +46,10 @@ public final class GatedReplies {
   }
 
   /**
-   * Sends a reply that depends on all writes up to {@code offset}.
+   * Sends a reply once all writes up to {@code offset} are committed.
    *
-   * @param sent called with true when the reply is released, or with false when an error replaces
-   *     the reply
+   * @param sent called with true when the reply is sent, or with false if the client gets an error
+   *     instead
    */
   public void reply(long offset, Consumer<Boolean> sent) {
     Client client = new Client(0, DetachedConnection.create(), new ReplyWriter(POOL, DISCARD), 0);
@@ -60,10 +63,11 @@ public final class GatedReplies {
   }
 
   /**
-   * Releases the replies that are ready, as the executor does after each loop iteration.
+   * Sends the replies whose writes are now committed, as the executor does after each loop
+   * iteration.
    *
-   * @param end the end offset of the replication stream. On a follower, this method pretends that
-   *     the leader has announced everything up to this offset as committed.
+   * @param end the end offset of the replication stream. A follower treats everything up to this
+   *     offset as committed, as if its leader had said so.
    */
   public void release(long end) {
     commit.announce(end);

@@ -17,11 +17,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The executor prefetches the data that upcoming commands will access. Tests that it picks the
- * right data to prefetch.
+ * Tests that the executor prefetches the right data for upcoming commands.
  *
- * <p>The command tests already show that prefetching has no side effects, because {@link
- * CommandRunner} prefetches before every command.
+ * <p>This class does not need to test that prefetching has no side effects. The command tests cover
+ * that, because {@link CommandRunner} prefetches before every command.
  */
 class LookAheadTest {
   private final CommandRunner runner = new CommandRunner(1);
@@ -64,8 +63,9 @@ class LookAheadTest {
         continue;
       }
       Argument last = arguments.getLast();
-      // Find the declaration of the argument that is prefetched. ZADD is a special case: it
-      // declares options before the member, but prefetching assumes that the client sends none.
+      // Find the declared argument at the position where the prefetcher expects a field or member.
+      // ZADD needs special handling, because its syntax allows options before the member. The
+      // prefetcher assumes that the client sends no options.
       Argument named =
           command.name().equals("zadd")
               ? last.parts().get(1)
@@ -106,8 +106,8 @@ class LookAheadTest {
     for (String key : List.of("small-set", "small-hash", "small-zset")) {
       assertThat(dictUnder(key)).as(key).isZero();
     }
-    // Keep only one key in the database at a time. The lookup for prefetching compares only a few
-    // bits of the hash, so it could otherwise find the wrong key.
+    // Keep only one key in the database at a time. The prefetcher identifies a key by just a few
+    // bits of its hash, so it could confuse two keys.
     for (List<String> add :
         List.of(
             List.of("SADD", "set", "member-%d"),

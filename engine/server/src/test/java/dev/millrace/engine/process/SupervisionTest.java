@@ -47,7 +47,8 @@ class SupervisionTest {
     }
 
     /**
-     * Returns the next message, skipping the timeout extensions that are sent on a slow machine.
+     * Returns the next message. Skips messages that only ask systemd for more time, which the
+     * server may send on a slow machine.
      */
     String next() {
       String message = receive();

@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The result of decoding a byte stream, as comparable strings. */
+/**
+ * The commands and the error that the decoder produced for some input. They are stored as strings,
+ * so that tests can compare two results.
+ */
 record Decoded(List<List<String>> commands, List<@Nullable String> wires, @Nullable String error) {
   static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.ISO_8859_1);

@@ -273,8 +273,8 @@ class ReplyWriterTest {
   }
 
   /**
-   * Calls {@code use} with a {@link Loan}, a zero-copy reference to a stored value. Then asserts
-   * that the loan was released and that the value is unchanged.
+   * Stores a value, and passes the callback a {@link Loan}, which is a zero-copy reference to that
+   * value. Afterwards, asserts that the loan was released and that the value is unchanged.
    */
   private static void withLentValue(Consumer<Loan> use) {
     try (SlabAllocator memory = new SlabAllocator()) {

@@ -179,7 +179,8 @@ class RequestDecoderTest {
       }
       assertThat(in.count()).isEqualTo(1);
     }
-    // Rescanning the line for each byte would take 1.8 billion checked reads, or several minutes.
+    // If the decoder rescanned the line after each new byte, it would do 1.8 billion bounds-checked
+    // reads and take several minutes.
     assertThat(System.nanoTime() - start).isLessThan(10_000_000_000L);
   }
 

@@ -51,7 +51,10 @@ class PublishCostTest {
     assertThat(Long.parseLong(measured.split(" ")[1])).as(measured).isLessThan(NOISE_BYTES);
   }
 
-  /** Publishes the messages, and prints how many heap bytes were allocated meanwhile. */
+  /**
+   * Publishes many messages, and prints how many heap bytes the publishing allocated. The test runs
+   * this method in a separate JVM.
+   */
   public static void main(String[] arguments) {
     ReplyPool pool = new ReplyPool();
     Clients clients = new Clients();

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the replica positions that are persisted for the next startup. The test controls when
- * background writes run.
+ * Tests the file in which a master saves the offsets of its replicas, so that it still knows them
+ * after a restart. The test controls when the background writes to that file run.
  */
 class ReplicasOnDiskTest implements OffExecutor {
   private static final ReplicationId ID = ReplicationId.parse("a".repeat(40));

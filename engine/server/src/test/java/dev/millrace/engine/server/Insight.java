@@ -11,8 +11,9 @@ import dev.millrace.engine.recovery.PastDataset;
 import java.lang.reflect.Field;
 
 /**
- * Lets a simulation observe a server's executor. Attach it before the server starts. It uses
- * reflection, so that the production code needs no hook on its hot path.
+ * Lets a simulation observe a server's executor. Register the listeners before the server starts.
+ * This class installs them by reflection, so that the production code needs no hook on its hot
+ * path.
  */
 public final class Insight {
 

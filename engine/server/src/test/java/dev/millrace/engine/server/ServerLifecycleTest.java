@@ -64,7 +64,7 @@ class ServerLifecycleTest {
           Supervision.NONE,
           new ServerLifecycle.Ending(() -> ends++, forcedEnd));
 
-  /** Fake storage whose AOF state and save completion are controlled by the test. */
+  /** Fake storage. The test sets the state of the AOF, and decides when a save finishes. */
   private final class Disk implements StorageAtShutdown {
     @Override
     public boolean isComplete() {

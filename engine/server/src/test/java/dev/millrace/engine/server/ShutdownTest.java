@@ -102,8 +102,8 @@ class ShutdownTest {
   void theFinalSaveShouldHoldEveryAcknowledgedWrite() {
     SimulatedServer server = SimulatedServer.start("save 900 1", "appendonly no");
     server.client().text("DEBUG", "POPULATE", "100");
-    // Use a per-key delay to make the final save take one second. Also set a tiny rate limit, which
-    // the final save must ignore. If it did not, it would take hours.
+    // Use a per-key delay to make the final save take one second. Also check that the final save
+    // ignores snapshot-max-rate: at this rate, the save would take hours.
     server.client().text("CONFIG", "SET", "snapshot-max-rate", 1, "rdb-key-save-delay", 10_000);
     RespClient writer = server.connect();
     long acknowledged = Long.parseLong(writer.text("INCR", "n"));
@@ -153,7 +153,8 @@ class ShutdownTest {
   void aForcedShutdownShouldReportAMissingAofFile() throws Exception {
     try (LiveServer server = LiveServer.start("--appendfsync", "always")) {
       server.client().text("SET", "k", "v");
-      // Pause the cron, so that the background check does not repair the AOF.
+      // Pause the cron. Otherwise the server could notice the deleted segment and repair the AOF
+      // before the shutdown.
       server.client().text("DEBUG", "PAUSE-CRON", 1);
       String segment = new SegmentName(0).fileName();
       Files.delete(server.logDirectory().resolve(segment));
@@ -305,8 +306,8 @@ class ShutdownTest {
       server.stop();
       server.restart();
       assertThat(server.client().text("GET", "k")).isEqualTo("1");
-      // Only the AOF's metadata (the ledger) stores the previous replication ID. If the server
-      // still knows that ID, the metadata has survived.
+      // The server reads its previous replication ID from the AOF's metadata, which the server log
+      // calls the ledger. A correct ID therefore proves that the metadata has survived.
       assertThat(server.infoField("replication", "master_replid2")).isEqualTo(id);
       assertThat(server.log()).doesNotContain("ledger");
     }

@@ -24,7 +24,10 @@ public class SimulatedNetwork {
     this.story = story;
   }
 
-  /** Registers a new process, and returns its index in the matrix of blocked links. */
+  /**
+   * Registers a new process, and returns its number. The network uses these numbers to track which
+   * links are blocked.
+   */
   int add() {
     return processes++;
   }
@@ -34,7 +37,7 @@ public class SimulatedNetwork {
     story.add(timeline.now(), who.name, what);
   }
 
-  /** Adds an event of the currently executing process to the trace. */
+  /** Adds an event to the trace, and attributes it to the process that is currently executing. */
   public final void tell(String what) {
     story.add(timeline.now(), running == null ? "" : running.name, what);
   }
@@ -49,7 +52,10 @@ public class SimulatedNetwork {
     latencyBound = bound;
   }
 
-  /** Blocks traffic in one direction. Calls nest: each needs its own {@link #mend}. */
+  /**
+   * Blocks traffic in one direction. If a link is cut several times, it stays blocked until {@link
+   * #mend} has been called as many times.
+   */
   public final void cut(SimulatedProcess from, SimulatedProcess to) {
     cuts[from.number][to.number]++;
   }

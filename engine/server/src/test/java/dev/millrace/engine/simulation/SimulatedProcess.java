@@ -46,8 +46,8 @@ public abstract class SimulatedProcess {
   protected abstract void begin();
 
   /**
-   * Called when the process is killed. An implementation simulates the effects of the crash that
-   * other processes can observe.
+   * Called when the process is killed. The subclass must simulate whatever the other processes
+   * would notice of the crash.
    */
   protected abstract void ended();
 
@@ -98,7 +98,8 @@ public abstract class SimulatedProcess {
   }
 
   /**
-   * Kills the process in the middle of its current operation, by throwing. Never returns normally.
+   * Kills the process, and throws an error to abort the operation that the process is running.
+   * Never returns normally.
    */
   public final void killHere() {
     kill();
@@ -162,7 +163,8 @@ public abstract class SimulatedProcess {
     try {
       work.run();
     } catch (Killed killed) {
-      // killHere() threw this only to unwind the stack. It has already cleaned up the process.
+      // Nothing to do: killHere() has already cleaned up the process, and threw only to unwind the
+      // stack.
     } finally {
       around.running = before;
     }

@@ -3,16 +3,19 @@ package dev.millrace.engine.simulation;
 import java.util.Arrays;
 
 /**
- * Models the writes of a simulation as a tree, in which each write points to the previous write. A
- * dataset is represented by the ID of its last write, or by 0 if it is empty. The tree shows
- * whether two servers have the same data or have diverged.
+ * Tracks the writes of a simulation, to tell whether two servers have the same data or have
+ * diverged. Each write has an ID and points to the write before it, so the writes form a tree, like
+ * Git commits. A dataset is identified by the ID of its last write. The empty dataset has the ID 0.
  */
 public final class Writes {
   private int[] before = new int[256];
   private int[] sizes = new int[256];
   private int count;
 
-  /** Appends a write to a dataset and returns the resulting dataset. */
+  /**
+   * Records a new write on top of the given dataset. Returns the ID of the write, which also
+   * identifies the resulting dataset.
+   */
   public int write(int dataset) {
     if (++count == before.length) {
       before = Arrays.copyOf(before, 2 * count);

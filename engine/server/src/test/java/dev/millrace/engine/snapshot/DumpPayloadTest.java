@@ -91,7 +91,8 @@ class DumpPayloadTest {
     byte[] empty = {};
     byte[] noValue = sum(new byte[] {}, 10);
     byte[] cut = sum(new byte[] {0, 50, 'a'}, 10);
-    // Redis allows a value to extend into the footer; Millrace treats that as corruption.
+    // This string claims five bytes but has only one, so it overlaps the version and checksum at
+    // the end of the payload. Redis accepts that, but Millrace treats it as corruption.
     byte[] intoFooter = sum(new byte[] {0, 5, 'a'}, 10);
     byte[] unknownType = sum(new byte[] {99, 1, 'a'}, 10);
     byte[] badLength = sum(new byte[] {0, (byte) 0x90, 0, 0, 0, 1, 'a'}, 10);

@@ -9,7 +9,10 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** RESTORE of a Redis 8.8 payload is propagated in a format that older replicas can load. */
+/**
+ * Tests how the server propagates a RESTORE whose payload comes from Redis 8.8. The server must
+ * re-encode the payload in a format that older replicas can load.
+ */
 class LaterPayloadTest {
   /** Redis 8.8.0's DUMP after {@code XADD s 1 a 1} and {@code XCFGSET s IDMP-MAXSIZE 7}. */
   private static final byte[] STREAM =

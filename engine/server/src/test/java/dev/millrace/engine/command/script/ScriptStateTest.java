@@ -35,7 +35,8 @@ class ScriptStateTest {
         RespClient first = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
       assertThat(other.call("EVAL", "return 1", 0)).isEqualTo(1L);
-      // Stall the creation of the next Lua state, by holding a lock that the creation needs.
+      // SCRIPT FLUSH makes the server create a new Lua state. Creating it needs this lock, so hold
+      // the lock to stall that step.
       Object library = LuaLibrary.class;
       synchronized (library) {
         assertThat(other.call("SCRIPT", "FLUSH")).isEqualTo("OK");

@@ -20,8 +20,8 @@ class WakeupTest {
     assertThat(wakeup.await(0)).isFalse();
     wakeup.signal();
     wakeup.signal();
-    // The signal must survive even if other code, such as a contended lock, consumes the thread's
-    // park permit. Simulate that.
+    // Consume the thread's park permit, as a contended lock might. The signal must still be
+    // delivered.
     LockSupport.parkNanos(1);
 
     assertThat(wakeup.await(FOR_EVER_MILLIS)).isTrue();

@@ -70,7 +70,10 @@ public final class Device {
     return random.nextInt(4) > 0;
   }
 
-  /** Allows {@code changes} more modifying operations; later ones hang. */
+  /**
+   * Makes the disk hang after the given number of further operations. Reads are not counted, and
+   * never hang.
+   */
   public void hangAfter(int changes) {
     changesUntilHang = changes;
   }

@@ -22,8 +22,8 @@ final class FramedQueue implements RecordQueue {
   }
 
   /**
-   * Reads all records. If a power failure has lost a record's header, reading stops there, as in
-   * Chronicle Queue.
+   * Reads all records. Like Chronicle Queue, it stops at the first record whose header was lost in
+   * a power failure.
    */
   static void read(Path directory, Consumer<ByteBuffer> into) throws IOException {
     Path path = directory.resolve(NAME);

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A simulated file, which tracks both its current content and its fsynced content.
  *
- * <p>A power failure has one of two outcomes. Either the unsynced writes survive only up to a
- * random point, or each sector reverts to a random version written since the last fsync. Appended
- * data that is lost reads as zeros.
+ * <p>A power failure loses unsynced writes in one of two ways. In the first, all writes after a
+ * random point are lost. In the second, each sector independently reverts to some state that it has
+ * had since the last fsync. Where appended data is lost, the file reads as zeros.
  */
 final class RegularFile implements Inode {
   private static final int SECTOR_BYTES = 512;
@@ -87,7 +87,7 @@ final class RegularFile implements Inode {
     modifiedMillis = nowMillis;
   }
 
-  /** An fsync in progress. It does not cover changes made after it started. */
+  /** An fsync in progress. It persists only the changes that were made before it started. */
   final class Sync {
     private final @Nullable Change last = unsynced.isEmpty() ? null : unsynced.getLast();
     private final int size = visible.size;

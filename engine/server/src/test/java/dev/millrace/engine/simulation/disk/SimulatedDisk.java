@@ -130,8 +130,9 @@ public final class SimulatedDisk {
   }
 
   /**
-   * Simulates memory pressure by evicting all clean pages. Returns whether that loses data, which
-   * happens if a failed fsync had marked unwritten pages clean.
+   * Simulates memory pressure by evicting all clean pages from the page cache. Returns whether data
+   * was lost. Data can be lost because a failed fsync may mark pages as clean without writing them
+   * to disk.
    */
   public boolean evictPageCache() {
     return namedFiles().stream().filter(RegularFile::evict).count() > 0;

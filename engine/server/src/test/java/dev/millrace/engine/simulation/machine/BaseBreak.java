@@ -8,22 +8,22 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fault that interrupts the next full sync. It breaks the connection at a chosen byte of the base
- * snapshot's transfer.
+ * A fault that interrupts the next full sync. While the master sends its RDB (the base snapshot),
+ * the fault breaks the connection at a chosen byte.
  */
 public final class BaseBreak {
   /** The part of the snapshot transfer in which the connection breaks. */
   public enum Place {
     /**
-     * In the {@code +BASE} line that announces the snapshot, or in the following line with the
-     * snapshot's length.
+     * The two lines before the snapshot: the {@code +BASE} line that announces it, and the line
+     * that gives its length.
      */
     HEADER,
     BODY,
     /**
-     * In the checksum at the end of the RDB. A compressed link breaks in the EOF marker instead.
-     * That has a similar effect, because the replica does not use the last zstd frame until the
-     * marker has arrived.
+     * The checksum at the end of the RDB. On a compressed link, the connection breaks in the EOF
+     * marker instead. The replica then also lacks the end of the RDB, because it does not use the
+     * last zstd frame until the marker has arrived.
      */
     LAST_CHECKSUM
   }
@@ -49,7 +49,8 @@ public final class BaseBreak {
   /**
    * Creates a fault that has not triggered yet.
    *
-   * @param fraction the position of the break within {@code place}, from 0 to 1
+   * @param fraction where to break within the chosen part of the transfer: 0 is its start, and 1 is
+   *     its end
    * @param broken called when the connection breaks
    */
   public BaseBreak(Place place, double fraction, Runnable broken) {
@@ -63,8 +64,8 @@ public final class BaseBreak {
   }
 
   /**
-   * Returns how many of the written bytes reach the peer. If that is fewer than all, the connection
-   * breaks after them.
+   * Returns how many bytes of this write reach the peer. Normally all of them do. A smaller result
+   * means that the connection breaks after that many bytes.
    */
   int passing(SimulatedSocket socket, ByteBuffer bytes) {
     Scan scan = scans.computeIfAbsent(socket, _ -> new Scan());

@@ -10,7 +10,10 @@ final class Fiber {
   /** The sequence number of this thread within its {@link World}, in creation order. */
   final int number;
 
-  /** Runs the thread until it next blocks, yields or ends. Null until the thread is started. */
+  /**
+   * The task that the scheduler calls to run this thread. The call returns when the thread blocks,
+   * yields or ends. This field is null until the thread is started.
+   */
   @Nullable Runnable continuation;
 
   State state = State.PARKED;
@@ -22,7 +25,7 @@ final class Fiber {
     PARKED,
     /** Waiting for {@link Scheduler#resume}. */
     SUSPENDED,
-    /** In the scheduler's list of threads that are blocked on a monitor. */
+    /** Blocked on a Java monitor. The scheduler keeps such threads in a separate list. */
     AT_MONITOR
   }
 

@@ -94,7 +94,10 @@ public final class Host {
     return node == null ? null : node.network;
   }
 
-  /** Whether the connection from this port was opened before the server's latest start. */
+  /**
+   * Returns whether a connection with this source port was opened by an earlier server process on
+   * this host, rather than by the latest one.
+   */
   public boolean isPortOfEarlierServer(int port) {
     return port - EPHEMERAL_PORTS < connectionsAtStart;
   }

@@ -14,8 +14,8 @@ import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Intercepts logging and memory mapping, which are global to the JVM. Attributes each call to the
- * simulated process that is currently running.
+ * Intercepts logging calls and memory mappings, and assigns each to the simulated process that made
+ * it. This is needed because all simulated processes share one JVM, in which both are global.
  */
 final class Interception extends TurboFilter implements Mappings.Observer, AutoCloseable {
   private final LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();

@@ -28,8 +28,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One simulated server process, from startup to exit. It runs the real server code, and starts and
- * stops it as {@code MillraceServer} does.
+ * One simulated server process, from startup to exit. It runs the real server code, with the same
+ * startup and shutdown steps as {@code MillraceServer}.
  */
 public final class Node {
   private static final int KILLED_BY_SIGTERM = 143;
@@ -41,8 +41,8 @@ public final class Node {
   private static final String DEFAULTS = "bind *\nprotected-mode no\nio-threads 1\n";
 
   /**
-   * Reports fixed memory figures. Real figures would change the length of INFO replies, and so make
-   * thread scheduling differ between runs.
+   * Reports constant memory usage, to keep the simulation deterministic. Real numbers vary between
+   * runs. They would change the length of INFO replies, which in turn affects the thread schedule.
    */
   private static final ProcessMemory MEMORY =
       new ProcessMemory() {

@@ -166,9 +166,9 @@ final class Scheduler {
     Thread.yield();
     timer.cancel();
     if (steps() == before) {
-      // The yield did not return control to the scheduler. A virtual thread cannot yield while it
-      // has native frames on its stack, for example inside a Lua script. No other thread can run
-      // meanwhile, so just advance the time.
+      // Thread.yield() had no effect. This happens when a virtual thread has native frames on its
+      // stack, for example inside a Lua script. The scheduler cannot switch to another thread here,
+      // so just advance the time and continue.
       fiber.state = State.RUNNABLE;
       nowNanos += Math.min(nanos, DESCHEDULED_NANOS_MAX);
     }
@@ -180,7 +180,10 @@ final class Scheduler {
     }
   }
 
-  /** Called by the JDK when a thread is started or unparked, yields, or can retry a monitor. */
+  /**
+   * Called by the JDK when a thread becomes ready to run. That happens when the thread is started,
+   * is unparked, has yielded, or may try again to acquire a monitor.
+   */
   void submitted(Fiber fiber, Runnable continuation) {
     Thread caller = Thread.currentThread();
     if (caller != carrier && (current == null || caller != current.thread)) {
@@ -215,8 +218,9 @@ final class Scheduler {
     if (runnable.isEmpty()) {
       return false;
     }
-    // Sort for determinism. A thread pool wakes its threads in identity hash order, which differs
-    // between runs.
+    // Sort the threads, so that the same seed always picks the same thread. Their order would
+    // otherwise differ between runs, because a thread pool wakes its threads in identity hash
+    // order.
     runnable.sort(Comparator.comparingInt(each -> each.number));
     Fiber fiber = runnable.remove(random.nextInt(runnable.size()));
     if (!fiber.program.hasEnded()) {
@@ -263,7 +267,8 @@ final class Scheduler {
 
   /**
    * Returns whether the thread is blocked on a monitor inside the JDK, for example in Cleaner. A
-   * real thread outside the simulation may hold such a monitor, but it releases the monitor soon.
+   * real thread outside the simulation may hold such a monitor, but only briefly. The caller
+   * therefore retries until the monitor is free.
    */
   private static boolean isInJdk(Thread thread) {
     StackTraceElement top = thread.getStackTrace()[0];

@@ -18,8 +18,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the clocks, randomness and threads of a simulated server. A timed wait is implemented as
- * an untimed wait plus a timer that interrupts it.
+ * Provides the clocks, randomness and threads of a simulated server. Timeouts must use virtual
+ * time. A thread therefore waits without a real timeout, and a simulated timer interrupts it when
+ * the time is up.
  */
 final class SimulatedEnvironment implements Environment {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

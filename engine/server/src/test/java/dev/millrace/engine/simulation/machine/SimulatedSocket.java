@@ -172,7 +172,10 @@ public final class SimulatedSocket {
     scheduler.after(dueNanos - nowNanos, this::deliver);
   }
 
-  /** Reschedules the queued packets after the bandwidth limit is lifted. */
+  /**
+   * Recomputes the delivery times of the packets in flight, so that they arrive sooner. Called when
+   * the bandwidth limit is removed.
+   */
   void hurry() {
     sendingUntilNanos = scheduler.nanos();
     List<Packet> waiting = List.copyOf(underWay);
@@ -195,8 +198,8 @@ public final class SimulatedSocket {
           to.breakOutput();
         }
       } else if (to.isBroken()) {
-        // The peer has closed its end, so drop the packet and make further writes fail. If data
-        // from the peer is still in flight, writes must not fail yet.
+        // The peer has closed its socket, so drop the packet. Further writes on this socket fail,
+        // but only once everything that the peer sent has arrived here.
         if (to.underWay.isEmpty()) {
           breakOutput();
         }

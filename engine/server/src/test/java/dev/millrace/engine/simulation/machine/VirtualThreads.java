@@ -13,7 +13,10 @@ import java.util.concurrent.Executor;
 final class VirtualThreads {
   /** The reason why a thread unmounted from its carrier. */
   enum Stop {
-    /** Parked or yielded. The JDK resubmits the thread to its executor once it can run. */
+    /**
+     * The thread has parked or yielded. When it can run again, the JDK hands it back to the
+     * simulation's scheduler.
+     */
     PARKED,
     /** Blocked entering a monitor, or re-entering it after {@link Object#wait}. */
     AT_MONITOR,
@@ -101,12 +104,12 @@ final class VirtualThreads {
   }
 
   /**
-   * Clears the references from a terminated thread to its {@link World}, so that the World can be
-   * garbage collected.
+   * Clears a terminated thread's references to its {@link World}, so that the World can be garbage
+   * collected.
    *
-   * <p>This is needed because the thread itself may stay reachable. The JVM keeps a thread that was
-   * discarded while blocked on a monitor. The off-heap memory checks also keep a reference to the
-   * thread that owns each allocator.
+   * <p>The thread itself may never be collected, for two reasons. The JVM keeps a reference to a
+   * thread that was discarded while blocked on a monitor. The off-heap memory checks also keep a
+   * reference to every thread that owns an allocator.
    */
   static void detach(Thread thread) {
     try {

@@ -7,15 +7,17 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Checks that a replica never underestimates the age of its data. If the master was already past
- * the replica's offset at time T, then the replica's data has been out of date at least since T.
+ * Checks that a replica never underestimates the age of its data. For example, suppose that the
+ * master reported offset 200 five seconds ago. A replica that is still at offset 100 must then
+ * report an age of at least five seconds.
  */
 final class AgeBounds {
   private final World world;
   private final Coverage coverage;
 
   /**
-   * Maps a replication ID and an offset to the time at which the master first reported that offset.
+   * The time at which a master first reported each offset in INFO. The outer key is the replication
+   * ID, and the inner key is the offset.
    */
   private final Map<String, TreeMap<Long, Long>> seenNanos = new HashMap<>();
 

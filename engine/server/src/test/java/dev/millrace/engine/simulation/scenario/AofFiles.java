@@ -13,7 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A listing of the AOF files on a simulated server's disk, independent of what the server reports.
+ * The AOF files of a simulated server. The list comes directly from the disk, so checks need not
+ * trust what the server reports.
  */
 record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   private static final Pattern NAME = Pattern.compile("(base|stream)-(\\d+)\\..*");

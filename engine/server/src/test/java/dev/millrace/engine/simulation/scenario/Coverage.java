@@ -7,8 +7,9 @@ import java.util.stream.Stream;
 /** Records which server mechanisms a run has exercised. */
 final class Coverage {
   /**
-   * A server mechanism that a run may exercise. Each has a marker text, which is matched against
-   * server log lines, INFO field names and reports of injected faults.
+   * A server mechanism that a run may exercise. Each mechanism has a marker string. The mechanism
+   * counts as exercised if that string appears in the server log, appears in the report of an
+   * injected fault, or names a non-zero INFO field.
    */
   enum Mechanism {
     EXPIRY("expired_keys"),
@@ -42,8 +43,9 @@ final class Coverage {
     FREE_SPACE_LIMIT("loses its position at offset"),
     STALE_REPLICA("master_data_stale"),
     /**
-     * The simulation has checked the data age of a replica that was seconds behind its master. No
-     * server log line shows this, so {@link AgeBounds} records it directly.
+     * A replica lagged its master by seconds, and the simulation checked the data age that the
+     * replica reported. The server logs nothing for this case, so {@link AgeBounds} records it
+     * directly.
      */
     AGE_OF_OLD_DATA("no trace"),
     REPLACED_DATASET("keys that its full sync replaces"),
@@ -65,7 +67,11 @@ final class Coverage {
     this(new Tally());
   }
 
-  /** Creates an empty coverage record, which counts the run's checks in {@code tally}. */
+  /**
+   * Creates an empty coverage record.
+   *
+   * @param tally counts how often each check runs or is skipped
+   */
   Coverage(Tally tally) {
     this.tally = tally;
   }

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The servers of a simulation: a master and up to two replicas, in the roles that the simulated
- * {@link Operator} has configured.
+ * The servers of a simulation: a master and up to two replicas. This class reports the roles that
+ * the simulated {@link Operator} has assigned to the servers.
  */
 final class Deployment {
   private final List<Member> members = new ArrayList<>();

@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Checks that one server writes and fsyncs its replication stream to disk within the promised time
- * limits.
+ * Checks that one server gets its writes to disk in time. There are two limits: 10 ms for writing
+ * to the AOF, and 1.2 s for the fsync.
  */
 final class DiskAges {
 
@@ -29,9 +29,9 @@ final class DiskAges {
   private static final long UNSYNCED_NANOS_MAX = Duration.ofMillis(1200).toNanos();
 
   /**
-   * Matches propagated commands that only a client can have caused. {@link #wrote} checks only
-   * these. A deletion may come from expiry or eviction instead, and those do not wait for a slow
-   * disk.
+   * Matches commands that must have come from a client. {@link #wrote} checks only these commands.
+   * It cannot check a DEL, for example, because expiry and eviction also propagate DEL and do not
+   * wait for a slow disk.
    */
   private static final Pattern OF_CLIENT =
       Pattern.compile("\\*\\d+\r\n\\$\\d+\r\n(SET|MSET|RPUSH|HSET|SADD|ZADD|XADD)\r");
@@ -40,10 +40,7 @@ final class DiskAges {
   private final Member member;
   private final Tally tally;
 
-  /**
-   * The replication offset after each executor loop iteration, keyed by the time at which the
-   * iteration ended.
-   */
+  /** Maps the end time of each executor loop iteration to the replication offset at that time. */
   private final TreeMap<Long, Long> ends = new TreeMap<>();
 
   private long lastRoundNanos;
@@ -72,8 +69,9 @@ final class DiskAges {
   }
 
   /**
-   * Returns the highest offset up to the given one at which an executor loop iteration ended, or 0
-   * if there is none. Such an offset is never inside a command or transaction.
+   * Rounds the offset down to the end of an executor loop iteration. The result is therefore never
+   * inside a command or transaction. Returns 0 if no recorded iteration ended at or before the
+   * offset.
    */
   long roundEndUpTo(long offset) {
     return ends.reversed().values().stream().filter(end -> end <= offset).findFirst().orElse(0L);
@@ -89,9 +87,9 @@ final class DiskAges {
    * run a client's write only if all writes older than 10 ms are already in the AOF.
    */
   void wrote(byte[] effect) {
-    // The server decided to accept this write at some time after the previous executor loop
-    // iteration ended. Count the 10 ms back from that end rather than from now, to avoid false
-    // alarms.
+    // The server checked the 10 ms limit a little earlier than now, but not before its previous
+    // executor loop iteration ended. To avoid false alarms, measure the age of the writes as of the
+    // end of that iteration.
     long due = endBefore(lastRoundNanos - UNWRITTEN_NANOS_MAX);
     String head = new String(effect, 0, Math.min(effect.length, 24), StandardCharsets.ISO_8859_1);
     if (due > knownWritten

@@ -37,8 +37,8 @@ record Draw(SplittableRandom random) {
   }
 
   /**
-   * Returns a random non-empty subset. This is used for swarm testing: a run that omits most
-   * features exercises the remaining features more deeply.
+   * Returns a random non-empty subset. Each run uses this to enable only a few features, which it
+   * then exercises more deeply (swarm testing).
    */
   <T> List<T> someOf(List<T> all) {
     int cases = between(2, 3);

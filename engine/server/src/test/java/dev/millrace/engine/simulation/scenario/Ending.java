@@ -26,9 +26,9 @@ record Ending(World world, Deployment deployment, Draw draw) {
   static final Duration BOUND = Duration.ofSeconds(30);
 
   /**
-   * Does what an administrator must do before the servers can recover. Removes apply delays and
-   * memory limits. Also restarts each delayed replica that had an I/O error, because the docs
-   * require a restart in that case.
+   * Performs the manual steps that the servers need in order to recover. Disables {@code
+   * repl-apply-delay} and {@code maxmemory}. Also restarts each delayed replica that had an I/O
+   * error, as the docs tell administrators to do.
    */
   void assist(Operator operator) {
     for (Member member : deployment.members()) {
@@ -37,7 +37,8 @@ record Ending(World world, Deployment deployment, Draw draw) {
         member.kill();
       }
       if (member.settings.isDelayed()) {
-        // Clear any APPLY UNTIL offset, which a crash during a promotion may have left behind.
+        // Clear any APPLY UNTIL offset. The operator may set one to promote a delayed replica, and
+        // the offset stays set if the replica crashes during the promotion.
         member.call("MILLRACE", "APPLY", "RESUME");
         member.settings.set(Settings.DELAY, "0");
         operator.apply(member, Settings.DELAY);

@@ -13,11 +13,11 @@ enum Event {
   TIGHT_DISK,
   /** Disk operations fail with EIO, or the server has run out of file descriptors. */
   FAILING_DISK,
-  /** The kind of {@link #FAILING_DISK} in which operations fail with EIO. */
+  /** Disk operations fail with EIO. This is a special case of {@link #FAILING_DISK}. */
   IO_ERRORS,
   /**
-   * The moment at which an AOF file is removed or corrupted. If the file is corrupted, {@link
-   * #CORRUPTION} is recorded as well.
+   * An AOF file is removed or corrupted. This event marks only that instant, whereas {@link
+   * #FILE_REMOVED} lasts until the repair. Corrupting a file also records {@link #CORRUPTION}.
    */
   REMOVAL,
   CORRUPTION,
@@ -38,7 +38,10 @@ enum Event {
   PAUSE,
   RECONFIGURATION,
   ROLE_CHANGE,
-  /** A role change without {@code FAILOVER}, after which the servers' data may diverge. */
+  /**
+   * The operator changes the master without using {@code FAILOVER}. The servers' data may diverge
+   * as a result.
+   */
   FORCED_PROMOTION,
   /** A client has written to a replica. */
   LOCAL_WRITE,
@@ -59,7 +62,8 @@ enum Event {
   /** After a restart, the server may lack recent writes that its replicas have already received. */
   LOST_TAIL,
   /**
-   * The server may have lost its data or its replication IDs. The loss shows at its next startup.
+   * The server may have lost its data or its replication IDs from disk, so it may start without
+   * them next time.
    */
   LOST_HISTORY
 }

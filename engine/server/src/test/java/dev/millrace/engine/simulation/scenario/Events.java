@@ -21,7 +21,7 @@ final class Events {
     lastNanos.put(event, ONGOING);
   }
 
-  /** Records the event at the current time, ending it if it was ongoing. */
+  /** Records that the event happened just now. If the event was ongoing, it ends now. */
   void mark(Event event) {
     lastNanos.put(event, world.nanos());
   }

@@ -229,9 +229,9 @@ final class Faults {
    * Corrupts an AOF file. If the server is stopped, this simulates bit rot. If the server is
    * running, it simulates another program overwriting the file.
    *
-   * <p>Two cases are not simulated. The first is bit rot while the server runs, because the server
-   * may take hours to detect it. The second is overwriting a segment that the server may be sending
-   * to a replica, because the server does not promise to detect that.
+   * <p>A running server never gets bit rot, because it may take hours to detect that. This method
+   * also never overwrites a segment that the server may be sending to a replica, because the server
+   * does not promise to detect such a change.
    */
   private void corruptFile() {
     Member member = victim();
@@ -383,8 +383,9 @@ final class Faults {
   }
 
   /**
-   * Steps a server's wall clock forwards or backwards. Backward steps are limited to a few seconds,
-   * because they prolong pauses and timeouts, which use the wall clock as in Redis.
+   * Makes a server's wall clock jump forwards or backwards. As in Redis, pauses and timeouts use
+   * the wall clock, so a backward jump makes them last longer. Backward jumps are therefore limited
+   * to a few seconds.
    */
   private void jumpClock() {
     Member member = victim();

@@ -44,8 +44,10 @@ final class History {
   }
 
   /**
-   * Sets the initial dataset of a history that has no parent. The dataset is given as the commands
-   * that recreate it.
+   * Sets the dataset at the start of this history. This is needed only if the history does not
+   * continue an earlier one.
+   *
+   * @param commands the commands that recreate the dataset
    */
   void beginsWith(long offset, List<List<byte[]>> commands) {
     start = offset;

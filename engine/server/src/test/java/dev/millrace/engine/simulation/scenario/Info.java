@@ -59,7 +59,7 @@ record Info(Map<String, String> fields) {
   }
 
   /**
-   * Returns true unless a load, a full sync or a rollback is in progress. During those operations
+   * Returns false while a load, a full sync or a rollback is in progress. During those operations
    * the dataset may not match {@link #offset}, and the server may replace its AOF.
    */
   boolean isSettled() {

@@ -50,20 +50,21 @@ final class Member {
   private static final Duration POLL = Duration.ofMillis(50);
 
   /**
-   * How long the server may take to rewrite its AOF metadata (the ledger) after a fault. This
-   * covers the 10 s that the server waits before a retry.
+   * How long the server may take to rewrite its ledger (the AOF's metadata) after a fault. The
+   * server retries after 10 s, so this value is slightly longer.
    */
   private static final Duration LEDGER_RETRY = Duration.ofSeconds(12);
 
   /**
-   * The time allowed for the server to record a startup in its AOF metadata (the ledger). The
-   * server writes that record asynchronously.
+   * How long the server may take to record its startup in the ledger (the AOF's metadata). The
+   * server writes that record in the background.
    */
   private static final Duration LEDGER_START = Duration.ofMillis(100);
 
   /**
-   * How a server process ended. A power failure or a disk wipe also affects a server that is
-   * already down, so POWER_CUT and WIPE may follow another End of the same process.
+   * How a server process ended. Listeners may be called more than once for the same process. For
+   * example, they get FAILURE when it crashes, and then POWER_CUT or WIPE if the disk loses power
+   * or is erased while the server is down.
    */
   enum End {
     CLEAN_EXIT,
@@ -112,8 +113,8 @@ final class Member {
   }
 
   /**
-   * Records the {@link Event}s that follow from the settings, such as NO_AOF for {@code appendonly
-   * no}. Must be called after each change to the settings.
+   * Records an {@link Event} for each setting that weakens the server's guarantees. For example,
+   * {@code appendonly no} records NO_AOF. Call this method after each change to the settings.
    */
   void noteSettings() {
     if (settings.is("appendonly", "no")) {
@@ -153,7 +154,7 @@ final class Member {
     endListeners.add(listener);
   }
 
-  /** Sets a listener that is called with each new server process before its threads run. */
+  /** Sets a listener that is called each time the server starts, before any server thread runs. */
   void onServer(Consumer<Insight> listener) {
     host.beforeStart(server -> listener.accept(new Insight(server)));
   }
@@ -224,8 +225,9 @@ final class Member {
     if (startedAfterCleanExit
         && process.exitStatus().orElse(1) != 0
         && world.nanos() - startedNanos < LEDGER_START.toNanos()) {
-      // The process died so early that its AOF metadata (the ledger) may still end with the
-      // previous clean exit. The next startup would then not know this run's replication ID.
+      // The process died right after it started, possibly before it saved its new replication ID.
+      // The AOF's metadata would then still show the previous clean exit, and the next process
+      // would not know that ID.
       events.mark(LOST_HISTORY);
     }
     if (events.within(Duration.ofSeconds(2), HUNG_DISK, SLOW_DISK)) {
@@ -235,13 +237,17 @@ final class Member {
     if (end == End.CLEAN_EXIT
         && hadBeenReady()
         && !events.since(startedNanos, FORCED_SHUTDOWN, NO_AOF)) {
-      // The server exits with status 0 only after it has repaired any damage to its AOF.
+      // The AOF must be intact again, because the server repairs any damage before it exits with
+      // status 0.
       events.end(FILE_REMOVED);
     }
     endListeners.forEach(listener -> listener.accept(end));
   }
 
-  /** Whether this is a delayed replica whose AOF had an I/O error. Only a restart repairs that. */
+  /**
+   * Returns whether this is a delayed replica that had an I/O error on its AOF. Such a replica
+   * recovers only when it is restarted.
+   */
   boolean needsRestart() {
     return settings.isDelayed() && events.since(startedNanos, IO_ERRORS);
   }
@@ -267,16 +273,16 @@ final class Member {
     } else if (events.since(startedNanos, FILE_REMOVED)) {
       wipe();
     } else {
-      // A full disk excuses a failed startup in only two cases: the server had to create its AOF,
-      // or it had to finish replacing its AOF.
+      // A server must normally be able to start on a full disk. It may fail only if it has to
+      // create a new AOF, or has to finish replacing its AOF.
       boolean isNew = hasLogged("dump.rdb") || !startedWithWholeAof;
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
     }
   }
 
   /**
-   * Makes later restarts replicate from a nonexistent master, so that the loaded dataset stays
-   * unchanged.
+   * From now on, restarts the server as a replica of a nonexistent master. Nothing can then change
+   * the dataset that the server loads from disk.
    */
   void isolate() {
     isIsolated = true;
@@ -302,8 +308,8 @@ final class Member {
 
   private void lostUnsyncedData() {
     if (startedAfterCleanExit) {
-      // The power failure may undo all changes to the AOF's metadata (the ledger) since the last
-      // clean exit. The server then forgets the replication ID that it has used since.
+      // The power failure may revert the AOF's metadata to its state at the last clean exit. The
+      // server then forgets the replication ID that it got after that exit.
       events.mark(LOST_HISTORY);
     }
     events.mark(LOST_TAIL);
@@ -334,8 +340,8 @@ final class Member {
   }
 
   /**
-   * Retries a configuration command until it succeeds. Also stops if the server restarts, because
-   * the server then reads the same change from its configuration file.
+   * Retries a configuration command until it succeeds or the server restarts. A restarted server no
+   * longer needs the command, because its configuration file already contains the change.
    */
   void insist(String... command) {
     insist(() -> {}, command);

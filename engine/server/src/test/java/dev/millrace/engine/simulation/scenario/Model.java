@@ -23,7 +23,10 @@ final class Model {
   /** The database number reserved for clients' direct writes to replicas. */
   static final int LOCAL_DATABASE = 5;
 
-  /** A deferred check that compares something observed on a server with the expected dataset. */
+  /**
+   * Compares something observed on a server, such as a reply, with the expected dataset. The
+   * comparison runs after the simulation has ended.
+   */
   interface Claim {
     /**
      * Runs the check. Returns a description of the mismatch, or an empty string if there is none.
@@ -38,7 +41,10 @@ final class Model {
     final Reference dataset = new Reference();
     private @Nullable Map<String, String> keys;
 
-    /** Describes how {@code found} differs from the expected keys; empty if they match. */
+    /**
+     * Compares the given keys and values with the expected dataset. Returns a description of the
+     * first difference, or an empty string if they match.
+     */
     String differenceTo(Map<String, String> found, boolean ignoresLocal) {
       if (keys == null) {
         keys = dataset.keys();
@@ -86,7 +92,8 @@ final class Model {
   }
 
   /**
-   * Records an observation for {@link #verify}.
+   * Records something that was observed on a server at the given replication ID and offset. {@link
+   * #verify} checks it after the run.
    *
    * @param what the prefix of the failure message
    */

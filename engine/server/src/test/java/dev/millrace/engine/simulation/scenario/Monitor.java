@@ -49,7 +49,8 @@ final class Monitor {
   private final Reads reads;
 
   /**
-   * For each bad condition that currently holds, the time at which it began. See {@link #forbid}.
+   * The server's current problems, such as a link that is down, and the time at which each began.
+   * {@link #forbid} fails the simulation if a problem lasts too long.
    */
   private final Map<String, Long> heldSinceNanos = new HashMap<>();
 
@@ -128,10 +129,10 @@ final class Monitor {
   private void checkAof(Info info, long askedNanos) {
     AofFiles files = AofFiles.of(member);
     boolean hasAof = !member.events.since(askedNanos, NO_AOF, FILE_REMOVED);
-    // The checks below compare the offsets in INFO with the AOF files. Skip them if the files may
-    // have been replaced since the INFO reply. That is always possible on a replica, through a full
-    // sync or rollback. It is also possible on a master that was promoted during such a
-    // replacement, until that master has recreated its AOF.
+    // The checks below compare the offsets in INFO with the AOF files. They are valid only if the
+    // server has not replaced those files since it replied to INFO. So skip replicas, where a full
+    // sync or rollback can replace the files at any time. Also skip a master that was promoted
+    // during a full sync or rollback, until it has recreated its AOF.
     boolean isRenewing =
         member.events.since(askedNanos, RENEWAL)
             || (info.is("aof_rewrite_in_progress", "1")
@@ -201,7 +202,10 @@ final class Monitor {
         && info.number("used_memory_dataset") > info.number("maxmemory") + MEMORY_SLACK_BYTES;
   }
 
-  /** Checks that the replication link recovers, even if the master's disk is full. */
+  /**
+   * Checks that a replica reconnects to its master within 8 seconds, unless a fault or the operator
+   * prevents it. A full disk on the master must not prevent it.
+   */
   private void checkLink(Info info) {
     boolean isExcused =
         deployment.since(
@@ -229,7 +233,11 @@ final class Monitor {
   }
 
   /**
-   * Fails the simulation if the condition has held at every poll for the given number of seconds.
+   * Fails the simulation if a problem persists for the given number of seconds. Call this method at
+   * every poll.
+   *
+   * @param condition a description of the problem
+   * @param holds whether the problem exists now
    */
   private void forbid(String condition, int seconds, boolean holds) {
     if (!holds) {

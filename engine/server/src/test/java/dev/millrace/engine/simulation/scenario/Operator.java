@@ -67,9 +67,9 @@ final class Operator {
   }
 
   /**
-   * Writes directly to a replica, and makes the replica writable only for that one write. Does
-   * nothing if the replica may be a former master, because clients that are still connected to it
-   * could write at the same moment.
+   * Makes a replica writable, sends it one write, and makes it read-only again. Skips a replica
+   * that may have been the master earlier. Other clients may still be connected to such a server,
+   * and their writes could succeed while it is writable.
    */
   private void writeLocally(Member member) {
     if (member.masterAddress() == null || member.events.since(member.startedNanos(), ROLE_CHANGE)) {
@@ -166,8 +166,8 @@ final class Operator {
     send(master, "FAILOVER", "TO", target.address(), Member.PORT, "TIMEOUT", "2000");
     Optional<Info> outcome = awaitFailover(master);
     if (outcome.isEmpty() || deployment.since(beganNanos, DOWN)) {
-      // It is unknown whether the target was promoted. Abort the failover and force the servers
-      // back into their previous roles, which may lose writes.
+      // The operator cannot tell whether the failover succeeded. Abort it, and force the servers
+      // back into their previous roles. Doing so may lose writes.
       send(master, "FAILOVER", "ABORT");
       witness.expectNothing();
       changeRoles(FORCED_PROMOTION);
@@ -208,8 +208,9 @@ final class Operator {
   }
 
   /**
-   * Promotes a server with REPLICAOF NO ONE. A delayed replica is first told either to stop at its
-   * applied offset or to catch up.
+   * Promotes a server with REPLICAOF NO ONE. A delayed replica refuses that command while it still
+   * has writes to apply. This method then tells the replica either to stop at its current offset or
+   * to catch up, and retries.
    */
   private void promote(Member member) {
     member.insist(

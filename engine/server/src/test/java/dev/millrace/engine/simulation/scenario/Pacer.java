@@ -4,14 +4,18 @@ import dev.millrace.engine.simulation.machine.World;
 import java.time.Duration;
 import java.util.List;
 
-/** Schedules actions within the fault injection period, which ends at {@code endNanos}. */
+/**
+ * Runs actions, such as faults, at random times until a deadline. The deadline, {@code endNanos},
+ * is the end of the fault injection period.
+ */
 record Pacer(World world, long endNanos) {
   boolean goesOn() {
     return world.nanos() < endNanos;
   }
 
   /**
-   * Returns a pacer that ends after {@code duration}, or when this pacer ends if that is sooner.
+   * Returns a pacer whose deadline is the given duration from now, but no later than this pacer's
+   * deadline.
    */
   Pacer atMost(Duration duration) {
     return new Pacer(world, Math.min(endNanos, world.nanos() + duration.toNanos()));

@@ -36,8 +36,8 @@ class PlantedServerMistakesTest {
       };
 
   /**
-   * An injected bug: the expected failure message, the number of seeds to try, and the methods to
-   * replace.
+   * A bug to inject into the server. Each bug specifies the failure message that the simulation
+   * must produce, how many seeds to try, and which server methods to replace.
    */
   @SuppressWarnings("ImmutableEnumChecker") // The replacement method bodies are stateless.
   enum Mistake {

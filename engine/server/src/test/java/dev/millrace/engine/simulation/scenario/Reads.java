@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Checks reads against the {@link Model}. Each read is sent between two INFO commands, which reveal
- * the replication offset at which the read ran.
+ * Checks the replies to read commands against the {@link Model}. The model needs the replication
+ * offset at which a read ran, so the client sends INFO right before and after each read.
  */
 record Reads(Checks checks, Member member, Draw draw) {
 

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A bare in-memory dataset, used to compute expected results. It only runs commands, and its keys
- * never expire.
+ * An in-memory dataset without a server. The simulation runs commands on it to compute the expected
+ * results. Its keys never expire.
  */
 final class Reference implements AutoCloseable {
 

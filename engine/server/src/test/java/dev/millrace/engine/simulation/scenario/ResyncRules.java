@@ -37,8 +37,8 @@ final class ResyncRules {
               + " full sync, .*?\\((?<rule>[A-Z_]+)\\)");
 
   /**
-   * The last time at which a master's INFO listed a replica as online, and the master's offset at
-   * that time.
+   * Records when a replica was last listed as online in its master's INFO reply, and which offset
+   * the master had then.
    */
   private record Sighting(Member master, long nanos, long offset) {}
 
@@ -60,8 +60,8 @@ final class ResyncRules {
   }
 
   /**
-   * Tracks when each replica was last caught up, by comparing its offset with the master's latest
-   * INFO reply.
+   * Records when each replica was last caught up. A replica counts as caught up once it reaches the
+   * offset in the master's latest INFO reply.
    */
   void progressed(Member member, Info info, long askedNanos) {
     if (member.equals(deployment.master()) && info.isMaster()) {
@@ -87,7 +87,8 @@ final class ResyncRules {
     if (decision.find()) {
       Member replica = deployment.at(decision.group("ip"));
       if (replica.host.isPortOfEarlierServer(Integer.parseInt(decision.group("port")))) {
-        // The replica has restarted since it sent this request, so nobody receives the sync.
+        // Ignore this full sync. The replica has restarted since it sent the request, so it never
+        // receives the data.
         return;
       }
       member.require(
@@ -96,8 +97,8 @@ final class ResyncRules {
       replica.events.mark(FULL_SYNC);
       fullSyncNanos.put(replica, world.nanos());
     } else if (line.contains("sync: Finished with success") && fullSyncNanos.containsKey(member)) {
-      // The full sync has finished, so record the replica as caught up. The events that explained
-      // this full sync then cannot explain another one.
+      // The full sync has finished, so record the replica as caught up. Any further full sync must
+      // then be justified by a new fault.
       caughtUpNanos.merge(member, fullSyncNanos.remove(member), Math::max);
       member.events.mark(FULL_SYNC);
     } else if (line.contains("is corrupt: ") && line.contains("CRC-32C")) {
@@ -119,18 +120,19 @@ final class ResyncRules {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
           mayHaveDiverged(replica)
               || master.events.since(since, FULL_SYNC)
-              // The replica is at offset 0, so nothing was written under its replication ID. A
-              // master does not remember such an ID.
+              // Also accept a full sync if the replica is at offset 0. Nothing was written under
+              // its replication ID, and a master does not remember unused IDs.
               || decision.group().contains(" at 0; held: ");
-      // FIRST_SYNC means that the replica has no offset to resume from. That is true of a new
-      // replica, but also of one whose full sync or rollback was interrupted.
+      // FIRST_SYNC means that the replica has no offset to resume from. This is expected if the
+      // replica is new, or if its previous full sync or rollback was interrupted.
       case "FIRST_SYNC" ->
           since == 0
               || replica.events.since(since, LOST_HISTORY)
               || replica.events.isOngoing(UNSETTLED)
               || (replica.events.since(since, UNSETTLED)
                   && replica.events.since(since, ROLE_CHANGE, DOWN));
-      // A corrupt sector can hide the beginning of the command at the requested offset.
+      // WITHIN_COMMAND means that the master found no command starting at the requested offset.
+      // This is expected only if the master's AOF is corrupt.
       case "WITHIN_COMMAND" -> master.events.since(since, CORRUPTION);
       case "BEFORE_BACKLOG" -> master.events.since(since, NO_AOF);
       case "GAP_TOO_COSTLY" ->
@@ -150,10 +152,11 @@ final class ResyncRules {
                   ROLE_CHANGE,
                   LOST_TAIL,
                   LOST_HISTORY)
-              // A crashed replica may have lost data that it had acknowledged. It then asks for an
-              // older offset, which the master need not have kept.
+              // A crashed replica may have lost data that it had acknowledged. It then asks for
+              // that data again, but the master may already have deleted it.
               || replica.events.since(since, DOWN)
-              // Once a full sync has begun, the master no longer retains the replica's old offset.
+              // An earlier full sync of this replica has not finished. When that sync began, the
+              // master stopped keeping the AOF segments that the replica would need to resume.
               || fullSyncNanos.getOrDefault(replica, -1L) > since
               || isGraceOver(master, replica, Long.parseLong(decision.group("end")));
       default -> false;
@@ -162,8 +165,9 @@ final class ResyncRules {
 
   private boolean mayHaveDiverged(Member replica) {
     long since = caughtUpNanos.getOrDefault(replica, 0L);
-    // A replica that accepted writes from clients discards its old replication IDs when it becomes
-    // a master, by promotion or by restart. The other servers then cannot resume from it.
+    // A replica that has accepted writes from clients may later become the master, through a
+    // promotion or a restart. It then discards its old replication IDs, so the other servers cannot
+    // partially resync from it.
     return (deployment.since(0, LOCAL_WRITE) && deployment.since(since, ROLE_CHANGE, DOWN))
         || deployment.since(since, FORCED_PROMOTION, LOST_HISTORY)
         || deployment.members().stream()
@@ -172,9 +176,10 @@ final class ResyncRules {
 
   private boolean isGraceOver(Member master, Member replica, long offset) {
     Sighting last = sightings.get(replica);
-    // Accept the full sync if there is no usable record of when the replica was last online. The
-    // record is unusable if the master has since received a full sync itself, because the recorded
-    // offset then belongs to a different replication stream.
+    // The check below needs the time and offset at which this master last saw the replica online.
+    // If those are unknown, assume that the grace period is over. Assume the same if the master has
+    // since received a full sync itself, because the recorded offset then belongs to a different
+    // replication stream.
     if (last == null
         || !last.master().equals(master)
         || master.events.since(last.nanos(), FULL_SYNC)) {

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * The randomly chosen configuration of a simulated server. Its size limits are small, so that a few
- * megabytes of writes reach them.
+ * The randomly chosen configuration of a simulated server. Limits such as the segment size are
+ * small, so that a run needs only a few megabytes of writes to reach them.
  */
 final class Settings {
   static final String DELAY = "repl-apply-delay";
@@ -18,8 +18,8 @@ final class Settings {
   private static final int KB = 1024;
 
   /**
-   * The directives to randomize, each with a generator of values. CONFIG SET can change all of
-   * them.
+   * Maps the name of each randomized directive to a function that picks its value. All these
+   * directives can be changed with CONFIG SET.
    */
   private static final SortedMap<String, Function<Draw, Object>> DRAWN = new TreeMap<>();
 

@@ -38,8 +38,10 @@ class StockLoaderTest {
   private String millracesDigest = "";
 
   /**
-   * Runs a replica until its AOF has several segments, stops it with {@code end}, and collects its
-   * AOF files.
+   * Runs a replica until its AOF has several segments. Then stops the replica and collects its AOF
+   * files.
+   *
+   * @param end stops the replica, either cleanly or by killing it
    */
   private void leave(int database, Consumer<SimulatedServer> end) {
     World.run(

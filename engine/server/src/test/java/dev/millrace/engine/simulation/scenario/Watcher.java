@@ -88,8 +88,8 @@ final class Watcher {
     if (end != Member.End.POWER_CUT
         && end != Member.End.WIPE
         && member.startedNanos() > attachedNanos) {
-      // The process failed or was killed before it finished starting. Keep promisedOffset, because
-      // the next startup must still recover the same data.
+      // The process died before it finished starting. Leave promisedOffset unchanged, because the
+      // next process must recover the data that this one should have recovered.
       return;
     }
     if (end == Member.End.WIPE) {

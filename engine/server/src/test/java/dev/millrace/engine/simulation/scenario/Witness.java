@@ -25,18 +25,18 @@ import java.util.Map;
 
 /**
  * A client that checks the durability guarantees in the docs section "When a write is safe". It
- * writes increasing numbers to one key on the master. Each write returns the previous value, which
- * reveals any lost write.
+ * writes increasing numbers to one key on the master, using SET with the GET option. If the
+ * returned old value is too low, the master has lost a write.
  *
- * <p>This client also sends FLUSHALL and tracks it as a write, so no other client may send
- * FLUSHALL.
+ * <p>This client sometimes sends FLUSHALL as one of its writes. No other client may send FLUSHALL,
+ * because that would look like a lost write.
  */
 final class Witness {
   private static final String KEY = "witness";
   private static final long KILL_WINDOW_NANOS = Duration.ofMillis(10).toNanos();
   private static final long EVERYSEC_WINDOW_NANOS = Duration.ofMillis(1200).toNanos();
 
-  /** A kind of failure that a write may be guaranteed to survive. */
+  /** A kind of failure that can lose writes. The durability guarantees differ for each kind. */
   private enum Threat {
     NONE,
     KILL,
@@ -52,14 +52,15 @@ final class Witness {
   private final boolean flushes;
 
   /**
-   * For each kind of failure, the number of the newest write that is guaranteed to survive that
-   * failure.
+   * Maps each kind of failure to a write's sequence number. All writes up to that number must
+   * survive such a failure.
    */
   private final Map<Threat, Long> safe = new EnumMap<>(Threat.class);
 
   /**
-   * The writes that the master has acknowledged since it last started, and that must therefore
-   * reach its AOF. Cleared whenever that guarantee ends.
+   * The writes that the master has acknowledged since it last started. The master must write them
+   * to its AOF. The list is cleared when the master can no longer guarantee that, for example
+   * because its AOF was disabled.
    */
   private final List<Write> logged = new ArrayList<>();
 
@@ -78,7 +79,7 @@ final class Witness {
   }
 
   /**
-   * Makes {@link #run} return once one more write has succeeded and has shown that no earlier write
+   * Asks {@link #run} to stop. It first completes one more write, to verify that no earlier write
    * was lost.
    */
   void finish() {
@@ -148,8 +149,9 @@ final class Witness {
       logged.clear();
       return;
     }
-    // This acknowledgement proves that all writes older than KILL_WINDOW_NANOS are in the AOF, even
-    // on a slow disk. Those writes must now survive a kill.
+    // Even on a slow disk, the master accepts a write only if all writes older than
+    // KILL_WINDOW_NANOS are in the AOF. It has just accepted one, so those older writes must now
+    // survive a kill.
     raise(Threat.KILL, loggedBefore(sentNanos - KILL_WINDOW_NANOS));
     logged.add(new Write(number, world.nanos()));
     if (master.settings.is("appendfsync", "always")) {
@@ -160,8 +162,9 @@ final class Witness {
   }
 
   /**
-   * Sends WAIT, WAITAOF or SAVE. If that succeeds, records the stronger durability guarantee for
-   * the given write.
+   * Sends WAIT, WAITAOF or SAVE, and records what the reply guarantees for the given write. After a
+   * successful WAIT, the write must survive a promotion. After a successful WAITAOF or SAVE, it
+   * must survive a kill or a power failure.
    */
   private void secure(Member master, RespClient client, long number, long sentNanos)
       throws IOException {
@@ -221,9 +224,9 @@ final class Witness {
   }
 
   /**
-   * Records that the writes acknowledged more than {@code windowNanos} ago must survive the given
-   * kind of failure. Does nothing after a recent disk fault or reconfiguration, or while the AOF is
-   * being replaced.
+   * Records that all writes older than {@code windowNanos} must survive the given kind of failure.
+   * The age of a write counts from its acknowledgement. This guarantee does not apply after a
+   * recent disk fault or reconfiguration, or while the AOF is being replaced.
    */
   private void raiseByAge(Member master, Threat threat, long windowNanos) {
     if (!master.events.within(
@@ -240,8 +243,8 @@ final class Witness {
   }
 
   /**
-   * Records that the writes made so far may be missing from the master's disk. A restart of the
-   * master may therefore lose them. Until such a restart, the master must still have them.
+   * Records that the writes made so far may be missing from the master's disk. The master must
+   * still have them in memory while it runs, but is allowed to lose them in a restart.
    */
   void distrustDisk() {
     if (deployment.master().events.isOngoing(DOWN)) {
@@ -254,8 +257,8 @@ final class Witness {
   }
 
   /**
-   * Records that a replica was promoted without FAILOVER. Only writes confirmed by WAIT must
-   * survive that.
+   * Records that a replica was promoted without FAILOVER. Such a promotion may lose any write that
+   * WAIT has not confirmed.
    */
   void promoted() {
     suffer(Threat.PROMOTION);

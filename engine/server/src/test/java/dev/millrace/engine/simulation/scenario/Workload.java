@@ -85,8 +85,8 @@ final class Workload {
   }
 
   /**
-   * Sends a burst of commands. Returns their size in bytes plus a fixed overhead per command, for
-   * rate limiting.
+   * Sends a burst of commands, and returns its cost, which the caller uses to limit the send rate.
+   * The cost is the size of the commands in bytes, plus a fixed amount per command.
    */
   private long burst(Member master, RespClient client) throws IOException {
     List<String[]> commands = churns && draw.oneIn(60) ? churn() : new ArrayList<>();
