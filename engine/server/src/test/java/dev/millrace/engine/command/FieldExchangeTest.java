@@ -40,7 +40,7 @@ class FieldExchangeTest {
         "HPERSIST h FIELDS 1 a",
         "SORT names ALPHA GET *->a STORE out"
       })
-  void aWriteShouldFirstDeleteAFullyExpiredHash(String write) {
+  void aHashWithOnlyExpiredFieldsShouldBeDeletedBeforeAWriteRuns(String write) {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "RPUSH names h");
       wire(runner, "HSETEX h PX 9 FIELDS 1 a 1");

@@ -32,7 +32,7 @@ class LabeledUnitsTest {
   }
 
   @Test
-  void singleCommandsShouldShareAMigrationLabelButTransactionsShouldNot() {
+  void commandsShouldShareAMigrationLabelButEachTransactionGetsItsOwn() {
     effects.withLabel(
         MigrationLabel.IN,
         this::append,

@@ -97,7 +97,7 @@ class ConfigAgainstRedisTest {
   }
 
   @Test
-  void shouldHaveEveryDirectiveOfRedisWithItsDefault() {
+  void everyRedisDirectiveShouldExistWithTheSameDefault() {
     try (RealRedis redis = RealRedis.start()) {
       List<String> theirs = strings(redis.client().call("CONFIG", "GET", "*"));
       Config config = new Config();

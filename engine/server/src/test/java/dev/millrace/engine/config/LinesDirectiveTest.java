@@ -49,7 +49,7 @@ class LinesDirectiveTest {
   }
 
   @Test
-  void rewriteShouldReplaceMatchingLinesInPlace() throws Exception {
+  void configRewriteShouldUpdateExistingLinesInPlace() throws Exception {
     String file =
         """
         # the master

@@ -26,7 +26,7 @@ class RewrittenFileTest {
   }
 
   @Test
-  void shouldReplaceAtomicallyWherePossibleAndKeepThePermissions(@TempDir Path directory)
+  void shouldReplaceTheFileAtomicallyAndKeepItsPermissions(@TempDir Path directory)
       throws IOException {
     Path file = Files.writeString(directory.resolve("a.conf"), "old");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));

@@ -52,7 +52,7 @@ class SystemMemoryTest {
   }
 
   @Test
-  void shouldUseASystemdServicesCgroupLimit() throws IOException {
+  void shouldUseTheCgroupLimitOfASystemdService() throws IOException {
     file("proc/self/cgroup", "0::/system.slice/millrace.service\n");
     file("sys/fs/cgroup/system.slice/millrace.service/memory.max", "1073741824\n");
     assertThat(memory.groupBytes()).isEqualTo(1L << 30);

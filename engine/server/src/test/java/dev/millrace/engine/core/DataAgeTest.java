@@ -86,7 +86,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theAgeDropsDuringCatchUpIfTheMasterReportsTheAgeOfAnOffset() {
+  void aReplicaThatIsCatchingUpUsesTheAgeReportedByItsMaster() {
     beCurrentAt(100);
     nowMillis += HOUR;
     age.connecting(ofStockMaster(9000));
@@ -165,7 +165,7 @@ class DataAgeTest {
   }
 
   @Test
-  void ifTheMasterReportsNoAgeTheReplicaIsStaleOnlyAfterLaggingTooLong() {
+  void stalenessDependsOnLagDurationIfTheMasterReportsNoAge() {
     receive(100);
     age.sampled(sample(new StreamPosition(ID, 200, UNKNOWN, UNKNOWN), 100));
     assertThat(age.isStale()).isFalse();

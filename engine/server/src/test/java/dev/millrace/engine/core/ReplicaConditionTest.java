@@ -18,7 +18,7 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void aReplicaStuckAtACommandShouldNotBePromotedUntilReplicationResumes() {
+  void aStuckReplicaShouldRefusePromotionUntilReplicationResumes() {
     condition.stuck("why", 7);
     assertThat(allowed()).isEqualTo("serve save");
     condition.advanced();

@@ -10,7 +10,7 @@ class ShutdownProgressTest {
   private final ShutdownProgress shutdown = new ShutdownProgress();
 
   @Test
-  void aShutdownShouldNotSkipWaitingForReplicas() {
+  void aShutdownShouldWaitForReplicasBeforeTheExitStage() {
     assertThatThrownBy(() -> shutdown.enter(Stage.EXITING)).hasMessageContaining("replicas");
     assertThat(shutdown.isUnderWay()).isFalse();
   }

@@ -50,7 +50,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void catchUpShouldDisableTheDelayAndResumeShouldRestoreIt() {
+  void theDelayShouldBeDisabledByCatchUpAndRestoredByResume() {
     schedule.catchUp();
     assertThat(due(10_000)).isEqualTo(END);
     schedule.resume();
@@ -88,7 +88,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void shouldKeepApplyingBeforeTheStopTime() {
+  void aFutureStopTimeShouldTakeEffectOnlyWhenReached() {
     assertThat(schedule.untilTime(ALL_HERE + 1, 0, ALL_HERE)).isTrue();
     assertThat(schedule.isHeld(END, END, ALL_HERE)).isFalse();
     assertThat(schedule.isHeld(END, END, ALL_HERE + 1)).isTrue();

@@ -51,7 +51,7 @@ class CopyTermsTest {
   }
 
   @Test
-  void shouldAbortTheLoadWhenFreeMemoryFallsToTheReserve() {
+  void shouldAbortTheLoadWhenOnlyReservedMemoryIsLeft() {
     available = SecondDatasetRoom.RESERVE_BYTES + 1;
     assertThat(room.isLeft()).isTrue();
     available--;

@@ -63,7 +63,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void aFullSyncShouldRestartTheAofAndTheStreamAtTheMasterOffset() throws IOException {
+  void aFullSyncShouldResetTheAofAndReplicationStreamToTheMasterOffset() throws IOException {
     SegmentedLog log = openLog();
     hear("before");
     CompletableFuture<Void> copy = receive();

@@ -52,7 +52,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void l5_aDivergedDatasetShouldAllowNoPartialResync() {
+  void l5_aDivergedDatasetShouldPreventPartialResyncs() {
     parts.condition.diverged();
     assertThat(stream.wanted(true).nothing()).isTrue();
     stream.takeOver();
@@ -61,7 +61,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void shouldRequestAFullSyncWhenSyncLessModeEnds() {
+  void disablingReplSyncLessShouldCauseAFullSync() {
     parts.condition.replaced(Origin.NO_KEYS);
     assertThat(stream.wanted(true).nothing()).isFalse();
     assertThat(stream.wanted(false).nothing()).isTrue();
@@ -71,7 +71,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void aTransactionThatRunsReplicaofShouldNotPropagateItsEarlierWrites() {
+  void writesBeforeReplicaofInTheSameTransactionShouldNotBePropagated() {
     stream.takeOver();
     stream.handOver();
     assertThat(stream.wanted(false).nothing()).isFalse();

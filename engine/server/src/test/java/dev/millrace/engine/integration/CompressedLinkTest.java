@@ -182,7 +182,7 @@ class CompressedLinkTest {
 
   @Tag("long")
   @Test
-  void theZstdProgramDecodesTheDataSentToAValkeyReplica() throws IOException {
+  void dataSentToAValkeyReplicaCanBeDecompressedByTheZstdTool() throws IOException {
     try (InProcessServer master =
             InProcessServer.start(compressing("--repl-ping-replica-period", "999"));
         RespClient peer = RespClient.connect(master.port())) {

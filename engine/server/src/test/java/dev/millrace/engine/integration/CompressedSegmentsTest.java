@@ -49,7 +49,7 @@ class CompressedSegmentsTest {
 
   @Test
   @Tag("long")
-  void l5_anOldMasterRollsBackThroughCompressedSegments() {
+  void l5_anOldMasterCanRollBackWhenItsSegmentsAreCompressed() {
     try (InProcessServer old = InProcessServer.start(COMPRESSING);
         SlowLink link = SlowLink.to(old.port(), 1L << 32);
         InProcessServer next = InProcessServer.start()) {

@@ -103,7 +103,7 @@ class DelayedReplicaTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Simulated
-  void applyUntilShouldRemainInEffectAfterAnImmediateCrash(boolean byTime) {
+  void theApplyUntilLimitShouldSurviveAnImmediateCrash(boolean byTime) {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica =
         SimulatedServer.start("repl-apply-delay " + LONG, "appendfsync always");
@@ -379,7 +379,7 @@ class DelayedReplicaTest {
   }
 
   @Test
-  void shouldExplainMissingPrerequisitesInErrors() {
+  void errorsShouldNameTheSettingThatIsMissing() {
     try (InProcessServer server = InProcessServer.start("--appendonly", "no")) {
       RespClient client = server.client();
       assertThat(RespClient.render(client.call("CONFIG", "SET", "repl-apply-delay", "5")))

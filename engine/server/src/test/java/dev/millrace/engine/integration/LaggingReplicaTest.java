@@ -169,7 +169,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void replicationShouldWaitForAofWritesUnlessTheDiskHangs() throws IOException {
+  void aWriteShouldReachTheAofBeforeReplicasUnlessTheDiskHangs() throws IOException {
     try (InProcessServer master = master();
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitEqual(master, replica);

@@ -71,7 +71,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void theTimeCommandShouldAdvanceInsideAScript() {
+  void theTimeCommandShouldReturnTheCurrentTimeInsideAScript() {
     assertThat(
             client.text(
                 "EVAL",

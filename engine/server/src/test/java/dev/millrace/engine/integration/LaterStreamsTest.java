@@ -70,7 +70,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void theAckedOptionShouldNotDeletePendingOrUnreadEntries() {
+  void theAckedOptionShouldDeleteOnlyAcknowledgedEntries() {
     deliverThreeOfFour();
     run("XACK s g 2");
 
@@ -122,7 +122,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void entriesReleasedByXnackShouldNotBelongToAConsumerWithAnEmptyName() {
+  void aConsumerWithAnEmptyNameShouldNotOwnEntriesReleasedByXnack() {
     deliverThreeOfFour();
     run("XNACK s g FAIL IDS 1 2");
 
@@ -183,7 +183,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void rereadingPendingEntriesShouldNotCountAsAChange() {
+  void rereadingPendingEntriesShouldNotIncrementTheDirtyCounter() {
     deliverThreeOfFour();
     long before = server.infoNumber("persistence", "rdb_changes_since_last_save");
 

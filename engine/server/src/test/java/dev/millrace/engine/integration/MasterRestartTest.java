@@ -117,7 +117,7 @@ class MasterRestartTest {
   }
 
   @Test
-  void aFormerMasterThatRanOnlyPublishShouldRejoinWithoutAFullSync() throws IOException {
+  void aPublishOnAFormerMasterShouldNotForceAFullSync() throws IOException {
     try (RealRedis promoted = stock()) {
       try (InProcessServer master = master()) {
         master.client().text("SET", "k", "v");

@@ -115,7 +115,7 @@ class MigrateTest {
   }
 
   @Test
-  void shouldReuseTheTargetConnectionUntilClosed() {
+  void shouldReuseTheConnectionUntilTheTargetClosesIt() {
     RespClient there = redis.client();
     long before = redis.infoNumber("stats", "total_connections_received");
     assertThat(client.text("MIGRATE", "127.0.0.1", port, "string", "0", "5000")).isEqualTo("OK");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class NoLoopTrackingTest {
   @Test
-  void noloopShouldNotHideAnotherClientsWrite() {
+  void aNoloopClientShouldStillGetInvalidationsCausedByOtherClients() {
     try (InProcessServer server = InProcessServer.start();
         RespClient writer = server.client();
         RespClient popper = server.connect()) {

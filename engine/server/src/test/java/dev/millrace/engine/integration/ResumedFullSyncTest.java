@@ -325,7 +325,7 @@ class ResumedFullSyncTest {
 
   @Test
   @Tag("long")
-  void anAbandonedSnapshotIsDeletedAfterTheGracePeriod() throws IOException {
+  void theSnapshotOfAnAbandonedSyncIsDeletedAfterTheGracePeriod() throws IOException {
     InProcessServer master = start("master");
     beginAndBreak(fill(master), BASE_BYTES / 2, start("replica"));
     writePeak(master);

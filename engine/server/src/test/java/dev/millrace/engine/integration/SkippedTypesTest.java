@@ -152,7 +152,7 @@ class SkippedTypesTest {
   }
 
   @Test
-  void l5_replicationShouldStopIfOneCommandUsesBothSkippedAndSupportedData() {
+  void l5_aCommandThatMixesSkippedAndSupportedTypesShouldStopReplication() {
     try (RealRedis master = source()) {
       Object payload = dump(master, "vectors");
       List<List<Object>> mixing =

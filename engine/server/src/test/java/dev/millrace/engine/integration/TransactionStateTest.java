@@ -97,7 +97,7 @@ class TransactionStateTest {
   }
 
   @Test
-  void loweringMaxmemoryShouldEvictWithoutAnotherCommand() {
+  void loweringMaxmemoryShouldEvictKeysEvenOnAnIdleServer() {
     try (InProcessServer server =
             InProcessServer.start(
                 directory,

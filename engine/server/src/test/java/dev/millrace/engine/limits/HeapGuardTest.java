@@ -37,7 +37,7 @@ class HeapGuardTest {
           });
 
   @Test
-  void aHeapFullOfGarbageShouldTriggerAGcInsteadOfRejections() {
+  void shouldCollectGarbageBeforeRejectingCommandsOrClients() {
     garbage = 900;
     guard.tick(nowMillis);
     assertThat(collections).isOne();
@@ -46,7 +46,7 @@ class HeapGuardTest {
   }
 
   @Test
-  void shouldRejectCommandsBeforeRejectingNewClients() {
+  void commandsShouldBeRejectedAtALowerHeapUsageThanNewClients() {
     liveBytes = 810;
     guard.tick(nowMillis);
     assertThat(refuses("subscribe")).isTrue();

@@ -45,7 +45,7 @@ class MemoryComesBackTest {
   }
 
   @Test
-  void shouldNotOverEvictWhenValuesAreSlowToFree() {
+  void shouldNotEvictExtraKeysWhileLargeValuesAreBeingFreed() {
     for (int key = 0; key < 20; key++) {
       List<Object> hash = new ArrayList<>(List.of("HSET", "hash:" + key));
       for (int field = 0; field < 300; field++) {

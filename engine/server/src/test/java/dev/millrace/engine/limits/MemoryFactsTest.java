@@ -54,7 +54,7 @@ class MemoryFactsTest {
   }
 
   @Test
-  void shouldCountBothTheCurrentAndTheLoadingDataset() {
+  void shouldCountBothTheOldAndTheNewDatasetDuringALoad() {
     long before = facts.datasetBytes();
     fixture.fill(100);
     long filled = facts.datasetBytes();

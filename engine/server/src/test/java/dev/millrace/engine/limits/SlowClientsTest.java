@@ -131,7 +131,7 @@ class SlowClientsTest {
   }
 
   @Test
-  void publishShouldNotDisconnectASubscriberThrottledForUnreadReplies() {
+  void publishShouldNotDisconnectAThrottledSubscriber() {
     try (InProcessServer server = start("--client-output-buffer-limit", "pubsub 0 0 0")) {
       RespClient subscriber = server.connect();
       subscriber.call("HELLO", "3");

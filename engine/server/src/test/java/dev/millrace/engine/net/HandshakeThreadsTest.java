@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class HandshakeThreadsTest {
   @Test
-  void handshakesInProgressShouldRunFirstAndTheOthersInLifoOrder() {
+  void shouldRunStartedHandshakesFirstAndThenTheNewestHandshakes() {
     HandshakeThreads threads = new HandshakeThreads(1);
     Semaphore busy = new Semaphore(0);
     List<String> done = new CopyOnWriteArrayList<>();

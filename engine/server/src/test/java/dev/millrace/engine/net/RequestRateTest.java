@@ -30,7 +30,7 @@ class RequestRateTest {
   }
 
   @Test
-  void shouldBusyPollOnlyForAFewFastClients() {
+  void shouldBusyPollOnlyWhenClientsAreFewAndFast() {
     assertThat(rate.areFewAndQuick(POLL_NANOS)).as("at first").isFalse();
     assertThat(arePolledFor(1, 90, 1)).as("one quick client").isTrue();
     assertThat(rate.areFewAndQuick(0)).as("io-poll-time 0").isFalse();

@@ -69,7 +69,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aPromotionShouldWaitForFileDescriptors() {
+  void aPromotionShouldWaitUntilFileDescriptorsAreAvailable() {
     SimulatedServer replica = SimulatedServer.start("appendfsync always");
     replica.follow(SimulatedServer.start());
     replica.disk.device().exhaustDescriptors();
@@ -200,7 +200,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aKeyRecreatedAfterExpiringInTheRdbShouldSurviveARestart() {
+  void aWriteToAnExpiredKeyFromTheRdbShouldSurviveARestart() {
     SimulatedServer server = SimulatedServer.start("appendonly no");
     server.client().text("SET", "counter", 41, "PX", 1000);
     server.client().text("SAVE");

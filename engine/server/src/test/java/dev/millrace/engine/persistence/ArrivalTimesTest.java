@@ -13,7 +13,7 @@ class ArrivalTimesTest {
   private static final int STEPS = 200_000;
 
   @Test
-  void offsetLookupsShouldLagByAtMostTwoSeconds() {
+  void theOffsetFoundForATimeShouldBeAtMostTwoSecondsTooOld() {
     long seed = 20261124;
     SplittableRandom random = new SplittableRandom(seed);
     ArrivalTimes times = new ArrivalTimes();
@@ -41,7 +41,7 @@ class ArrivalTimesTest {
   }
 
   @Test
-  void offsetsWithoutATimestampShouldUseTheStartupTime() {
+  void writesWithoutATimestampShouldCountAsReceivedAtStartup() {
     ArrivalTimes times =
         ArrivalTimes.of(List.of(new OffsetTime(10, 1000), new OffsetTime(20, 2000)), 25, 9000);
     assertThat(times.offsetAt(999)).isEqualTo(-1);

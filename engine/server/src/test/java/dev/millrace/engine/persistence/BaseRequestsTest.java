@@ -114,7 +114,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void aReplicationOnlyAofShouldStartAtTheFullSyncOffset() {
+  void anAofRequestedDuringAFullSyncShouldStartAtTheNewOffset() {
     LogKeeper.Change sync = on.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
     requests.startForReplicas();
     on.awaitDrained();

@@ -101,7 +101,7 @@ class LogChangeCrashTest {
   }
 
   @Test
-  void recoveryShouldIgnoreAReplicationOnlyAof() throws IOException {
+  void recoveryShouldIgnoreAnAofThatOnlyServesReplicas() throws IOException {
     createOlderAof();
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       LogPlaces places = places(on);

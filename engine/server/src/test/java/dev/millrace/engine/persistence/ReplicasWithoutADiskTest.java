@@ -53,7 +53,7 @@ class ReplicasWithoutADiskTest {
   }
 
   @Test
-  void replicasShouldStillSyncAfterTheAofKeptForThemIsDeleted() throws IOException {
+  void replicasShouldStillSyncAfterTheAofDirectoryIsDeleted() throws IOException {
     try (InProcessServer server = cache(directory)) {
       expectServed(server, "one");
       await()

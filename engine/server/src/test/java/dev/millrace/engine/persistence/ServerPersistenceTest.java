@@ -297,7 +297,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void flushallShouldStopWaitingWhenItsSaveFails() {
+  void flushallShouldReplyEvenIfTheRdbSaveFails() {
     file = directory.resolve("missing/dump.rdb");
     BooleanSupplier isUnsaved = flushAll();
     nextRound();

@@ -154,7 +154,7 @@ class StalledDiskTest {
   }
 
   @Test
-  void aofWriteBeforeReplyShouldHoldAReplyUntilTheWriteIsInTheAof() throws IOException {
+  void repliesShouldWaitForTheAofIfWriteBeforeReplyIsEnabled() throws IOException {
     InProcessServer server = start("--aof-write-before-reply", "yes");
     RespClient other = server.client();
     RespClient writer = closedLater(server.connect());

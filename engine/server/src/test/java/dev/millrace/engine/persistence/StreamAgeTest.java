@@ -11,7 +11,7 @@ class StreamAgeTest {
   private static final long GRAIN = 10;
 
   @Test
-  void theAgeOfAnOffsetShouldBeAtMostOneSamplingIntervalTooHigh() {
+  void shouldOverestimateTheAgeOfAWriteByAtMostOneSamplingInterval() {
     SplittableRandom random = new SplittableRandom(1);
     StreamAge age = new StreamAge(GRAIN, 1024);
     List<Long> appendedAt = new ArrayList<>();
@@ -35,7 +35,7 @@ class StreamAgeTest {
   }
 
   @Test
-  void l7_theAgeOfAnOffsetShouldBeOverestimatedWhenTheSampleBufferIsFull() {
+  void l7_shouldOverestimateTheAgeOfAWriteWhenTheSampleBufferIsFull() {
     StreamAge age = new StreamAge(GRAIN, 2);
     for (int i = 1; i <= 5; i++) {
       age.appended(i, i * 100L);
@@ -46,7 +46,7 @@ class StreamAgeTest {
   }
 
   @Test
-  void shouldResetWhenTheOffsetGoesBackwards() {
+  void shouldDiscardOldSamplesWhenTheOffsetGoesBackwards() {
     StreamAge age = new StreamAge(GRAIN, 4);
     age.appended(1000, 0);
 

@@ -35,7 +35,7 @@ class ExecutorCallsTest {
   }
 
   @Test
-  void theCallMethodShouldThrowAFailureOnBothTheCallerAndTheExecutor() {
+  void anExceptionInCallShouldReachBothTheCallerAndTheExecutor() {
     assertThatThrownBy(() -> calls.call(this::fail))
         .isInstanceOf(IllegalStateException.class)
         .hasCause(failure);
@@ -43,7 +43,7 @@ class ExecutorCallsTest {
   }
 
   @Test
-  void theAskMethodShouldThrowAFailureOnlyOnTheCaller() {
+  void anExceptionInAskShouldReachOnlyTheCaller() {
     assertThatThrownBy(() -> calls.ask(this::fail)).isSameAs(failure);
     assertThatThrownBy(() -> calls.ask(this::fail, Duration.ZERO))
         .isInstanceOf(ExecutionException.class)

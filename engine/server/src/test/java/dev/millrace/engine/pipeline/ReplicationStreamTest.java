@@ -124,7 +124,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void shouldUseMultiExecOnlyForSeveralCommands() {
+  void shouldAddMultiAndExecOnlyWhenPropagatingSeveralCommands() {
     try (Effects effects = new Effects()) {
       effects.command(0, 2).argument("INCR").argument("n");
       effects.flushTo(stream);

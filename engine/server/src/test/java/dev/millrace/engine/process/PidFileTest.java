@@ -35,7 +35,7 @@ class PidFileTest {
   }
 
   @Test
-  void shouldReplaceThePidFileOnlyAfterTheOwnerExits() throws Exception {
+  void shouldReplaceThePidFileOnlyAfterTheOtherProcessExits() throws Exception {
     Files.setLastModifiedTime(file, FileTime.from(Instant.now().plusSeconds(60)));
     PidFile.write(file);
     assertThat(file).hasContent(Long.toString(other.pid()));
@@ -45,7 +45,7 @@ class PidFileTest {
   }
 
   @Test
-  void shouldReplaceAStaleFileWithAReusedPid() throws Exception {
+  void shouldReplaceAStaleFileEvenIfItsPidWasReused() throws Exception {
     Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
     PidFile.write(file);
     assertThat(file).hasContent(OURS);

@@ -43,7 +43,7 @@ class StopSignalsTest {
           () -> failoversAfter.add(requested.size()));
 
   @Test
-  void shouldRequestAShutdownWithTheConfiguredModes() {
+  void aSignalShouldUseTheConfiguredShutdownOptions() {
     signals.end("SIGTERM", Set.of());
     signals.end("SIGTERM", Set.of(ShutdownMode.SAVE, ShutdownMode.NOW));
     signals.end("SIGINT", Set.of(ShutdownMode.NOSAVE, ShutdownMode.FORCE));

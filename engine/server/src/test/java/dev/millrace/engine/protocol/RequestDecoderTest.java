@@ -93,7 +93,7 @@ class RequestDecoderTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
-  void shouldDecodeCorruptInputIdenticallyForAnySplit(long seed) {
+  void decodingCorruptInputShouldNotDependOnReadBoundaries(long seed) {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     byte[] alphabet = bytes("*$0123456789\r\n\r\n\"'\\x PINGget-+\0\u00ff");
     for (int round = 0; round < 800; round++) {
@@ -276,7 +276,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void aBufferShouldStoreCopiesOfMultibulkInlineAndGeneratedCommands() {
+  void aRequestBufferShouldKeepItsOwnCopyOfEachAddedCommand() {
     RequestDecoder decoder = decoder();
     Request request = new Request();
     try (RequestBuffer in = new RequestBuffer();

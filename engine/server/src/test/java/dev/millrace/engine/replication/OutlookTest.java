@@ -60,7 +60,7 @@ class OutlookTest {
   }
 
   @Test
-  void aReplicaShouldBeAtRiskPastHalfTheRetentionLimit() {
+  void aReplicaShouldBeAtRiskWhenItsLagExceedsHalfTheRetentionLimit() {
     assertThat(missing(4_000).state()).isEqualTo(State.RESUMABLE);
     assertThat(missing(4_001).state()).isEqualTo(State.AT_RISK);
     assertThat(missing(8_000).state()).isEqualTo(State.AT_RISK);
@@ -76,7 +76,7 @@ class OutlookTest {
   }
 
   @Test
-  void shouldNameTheSettingThatWillForceAFullSyncFirst() {
+  void shouldReportWhichLimitTheReplicaWillReachFirst() {
     assertThat(at(9_000, new Headroom(7_000, 8_000, SIZE, 15_000, 60_000)))
         .isEqualTo(new Outlook(Rule.IN_LOG, 1_000, 7_000, 15, 0.25, "aof-retention-time"));
     gapPercent = 200;

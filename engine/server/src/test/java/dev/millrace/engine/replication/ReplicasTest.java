@@ -129,7 +129,7 @@ class ReplicasTest {
   }
 
   @Test
-  void l7_whenTheListIsFullReplicasThatCannotResumeAreDroppedFirst() {
+  void l7_aFullListShouldFirstDropReplicasThatCannotResume() {
     for (int port = 1; port <= AbsentReplicas.ENTRIES_MAX; port++) {
       nowMillis++;
       leaves(syncs("a", port, 10));
@@ -165,7 +165,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aRestartedRetentionGracePeriodShouldLastItsFullDurationAgain() {
+  void restartingAGracePeriodShouldResetItsTimer() {
     leaves(syncs("a", 1, 20));
     replicas.absent().restartGraces(60_000);
     replicas.absent().endGraces(69_999, 10_000);
@@ -175,7 +175,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aCloneShouldNotEndTheGracePeriodOfItsOriginal() {
+  void anAbsentReplicaShouldKeepItsGracePeriodWhenItsCloneConnects() {
     leaves(syncs("away", 1, 20));
     Replica silent = syncs("silent", 1, 30);
     nowMillis += 10_000;

@@ -280,7 +280,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldSaveAgainWhenAFullSyncHasReplacedTheDataset() throws ConfigException {
+  void shouldRetryTheFinalSaveIfAFullSyncHasReplacedTheDataset() throws ConfigException {
     set("save", "900 1");
     shutdown(Shutdown.DEFAULT);
     endSave(Result.ABORTED);
@@ -445,7 +445,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shutdownShouldRequireASaveAfterAnAofFailure() throws ConfigException {
+  void afterAnAofFailureTheServerShouldRefuseToExitWithoutAnRdbSave() throws ConfigException {
     set("appendonly", "yes");
     logFailed = true;
     shutdown(Shutdown.DEFAULT);

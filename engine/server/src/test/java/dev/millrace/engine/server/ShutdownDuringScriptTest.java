@@ -52,7 +52,7 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @CsvSource({"'', BGREWRITEAOF", "'MULTI\r\nSET k first\r\n', 'APPEND k last\r\nEXEC'"})
-  void shouldNotPersistOrAcknowledgeCommandsAfterAnAbortedScript(String before, String after)
+  void commandsQueuedBehindAnAbortedScriptShouldBeDiscarded(String before, String after)
       throws Exception {
     try (LiveServer server = LiveServer.start("--busy-reply-threshold", "10")) {
       server.client().text("SET", "k", "before");

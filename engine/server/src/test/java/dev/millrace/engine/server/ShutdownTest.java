@@ -80,7 +80,7 @@ class ShutdownTest {
 
   @Test
   @Simulated
-  void aPausedReplicaShouldExitWhileItsMasterKeepsWriting() {
+  void sigtermShouldStopAPausedReplicaThatHasUnappliedWrites() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start(master.replicaOf());
     eventually(() -> replica.client().text("INFO").contains("master_link_status:up"));

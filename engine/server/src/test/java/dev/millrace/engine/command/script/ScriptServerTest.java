@@ -124,7 +124,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void onlyFunctionKillShouldKillAFunction() {
+  void aRunningFunctionShouldBeStoppedByFunctionKillButNotByScriptKill() {
     try (InProcessServer server = start();
         RespClient slow = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
@@ -403,7 +403,7 @@ class ScriptServerTest {
   }
 
   @Test
-  void aDebugSwitchShouldAllowNoscriptCommandsInScripts() {
+  void aDebugOptionShouldLetScriptsCallCommandsFlaggedNoscript() {
     try (InProcessServer server = start()) {
       RespClient client = server.client();
       String list = "return redis.call('client', 'id')";

@@ -113,7 +113,7 @@ class ScriptsBesideRedisTest {
   }
 
   @Test
-  void shouldRunCommandsOfAllTypesAsRedisDoes() throws Exception {
+  void scriptsShouldMatchRedisForEveryDataType() throws Exception {
     compare("types.txt");
   }
 

@@ -116,7 +116,7 @@ class TransactionCommandsTest {
   }
 
   @Test
-  void shouldPropagateATransactionInsideMultiExec() {
+  void aPropagatedTransactionShouldBeWrappedInMultiAndExec() {
     watcher.wire("MULTI");
     watcher.wire("SET", "a", "1");
     watcher.wire("INCR", "a");

@@ -108,21 +108,21 @@ class StockLoaderTest {
   }
 
   @Test
-  void afterAReplicaCrashTheAofShouldLoadIfDatabaseZeroWasSelected() throws IOException {
+  void shouldLoadTheAofOfACrashedReplicaThatUsedDatabaseZero() throws IOException {
     leave(0, SimulatedServer::kill);
 
     assertThat(bothLoad()).isEqualTo(millracesDigest);
   }
 
   @Test
-  void afterAReplicaCrashTheAofShouldBeRefusedIfANonZeroDatabaseWasSelected() throws IOException {
+  void shouldRefuseTheAofOfACrashedReplicaThatUsedANonZeroDatabase() throws IOException {
     leave(3, SimulatedServer::kill);
 
     bothRefuse();
   }
 
   @Test
-  void redisWouldLoadWrongDataIfTheManifestDidNotMakeItRefuseTheAof() throws IOException {
+  void removingTheSafeguardFromTheManifestShouldMakeRedisLoadWrongData() throws IOException {
     leave(3, SimulatedServer::kill);
     String manifest = new String(files.get(StockLoader.MANIFEST), StandardCharsets.US_ASCII);
     files.put(
