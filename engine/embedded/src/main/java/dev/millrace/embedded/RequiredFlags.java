@@ -8,8 +8,9 @@ final class RequiredFlags {
   private static final Module BASE = Object.class.getModule();
 
   /**
-   * The module whose access is checked. The server always runs in an unnamed module, even if this
-   * class is on the module path.
+   * The unnamed module, for which the JVM flags are checked. This class's own module would be the
+   * wrong one: this class may be on the module path, but the server always runs in an unnamed
+   * module.
    */
   private static final Module HERE = ClassLoader.getSystemClassLoader().getUnnamedModule();
 

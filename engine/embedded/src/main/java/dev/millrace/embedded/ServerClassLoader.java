@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerClassLoader extends ClassLoader {
   /**
-   * The package of the bridge classes that call the engine, which this loader must define itself.
+   * The package of the classes that connect the public API to the engine. This loader must define
+   * them itself, so that they can see the engine's classes.
    */
   static final String ISOLATED = "dev.millrace.embedded.isolated.";
 
@@ -34,9 +35,9 @@ final class ServerClassLoader extends ClassLoader {
   private final boolean sharesLogging;
 
   /**
-   * Makes the application's class loader the parent, because Log4j finds the application's
-   * configuration by walking up the parents. Class loading is not delegated to the parent by
-   * default.
+   * Creates the loader with the application's class loader as its parent. Log4j needs that, because
+   * it finds the application's configuration by walking up the parents. Unlike most loaders, this
+   * one does not generally delegate to its parent.
    */
   private ServerClassLoader(ClassLoader application) throws IOException {
     super("millrace", application);
@@ -66,11 +67,12 @@ final class ServerClassLoader extends ClassLoader {
   }
 
   /**
-   * Runs work on a new thread with this context class loader, and waits for the result. {@code
-   * ServiceLoader} then finds the server's plugins, and the server's threads inherit the loader.
+   * Runs work on a new thread whose context class loader is this loader, and waits for the result.
+   * {@code ServiceLoader} then finds the server's plugins, and the server's threads inherit the
+   * loader.
    *
-   * <p>Interrupting the caller does not interrupt the work; the interrupt stays pending. Otherwise
-   * it would close files and leave the server half started or half stopped.
+   * <p>If the caller is interrupted, the work continues and the caller's interrupt flag stays set.
+   * Interrupting the work would close files and leave the server half started or half stopped.
    */
   <T> T call(Supplier<T> work) {
     try {

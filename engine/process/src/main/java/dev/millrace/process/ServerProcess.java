@@ -103,8 +103,8 @@ public class ServerProcess implements AutoCloseable {
   public static synchronized int freePort() {
     for (int tries = 0; tries < PORTS; tries++) {
       int port = FIRST_PORT + Math.floorMod(NEXT_PORT.getAndIncrement(), PORTS);
-      // Reserve the port before test-binding it, or the test could make another process's bind
-      // fail.
+      // Reserve the port first, and only then bind it to see whether it is free. Otherwise this
+      // brief bind could block another process that has reserved the port.
       if (!claim(port)) {
         continue;
       }
@@ -132,8 +132,8 @@ public class ServerProcess implements AutoCloseable {
       // This process reserved the port on an earlier pass through the port range, and may reuse it.
       return true;
     } catch (IOException e) {
-      // If the lock file is unusable, rely on each process starting at a different part of the port
-      // range.
+      // The lock file is unusable, so continue without a reservation. Collisions are still
+      // unlikely, because each process starts at a different part of the port range.
       return true;
     }
   }

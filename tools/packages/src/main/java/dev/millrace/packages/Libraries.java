@@ -167,7 +167,7 @@ final class Libraries {
     String name = Json.text(rule, "name");
     String version = Json.text(rule, "version");
     String purl = "";
-    // Apache's projects list the versions of their dependencies in this file.
+    // Look up the version in META-INF/DEPENDENCIES, where Apache projects list their dependencies.
     Matcher listed =
         Pattern.compile(Pattern.quote(group + ":" + name) + ":\\w+:(\\S+)")
             .matcher(String.join("\n", jar.texts("META-INF/DEPENDENCIES")));

@@ -86,7 +86,7 @@ public record BackupOwner(
     return !Collections.disjoint(addresses, other.addresses);
   }
 
-  /** Returns a copy that takes the other record's name and adds its addresses. */
+  /** Returns a copy that has the other record's name and the addresses of both records. */
   public BackupOwner alsoKnownAs(BackupOwner other) {
     List<String> all =
         Stream.concat(addresses.stream(), other.addresses.stream()).distinct().toList();
@@ -97,7 +97,7 @@ public record BackupOwner(
         formerIds);
   }
 
-  /** Returns a copy that records these IDs as those of the backup's previous dataset. */
+  /** Returns a copy with the given {@link #formerIds}. */
   public BackupOwner after(List<String> ids) {
     return new BackupOwner(sinceMillis, name, addresses, ids);
   }

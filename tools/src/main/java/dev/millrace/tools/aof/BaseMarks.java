@@ -38,8 +38,8 @@ final class BaseMarks implements RdbVisitor {
   }
 
   /**
-   * Returns the slots covered by each migration marker key. Skips parsing if a byte search finds no
-   * marker.
+   * Returns one set of slots for each migration marker key in the base. The RDB is parsed only if a
+   * quick byte search finds the marker prefix.
    */
   static List<BitSet> of(@Nullable Path base) throws IOException {
     if (base == null) {

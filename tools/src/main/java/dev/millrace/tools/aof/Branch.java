@@ -71,7 +71,10 @@ public abstract class Branch {
   /** The storage format: a server's AOF or an indexed backup. */
   public abstract Kind kind();
 
-  /** A number that orders the histories within a backup; 0 if there are no backup indexes. */
+  /**
+   * A number that identifies this branch within its backup; newer branches have greater numbers. It
+   * is 0 for a branch without backup index files, such as a server's AOF.
+   */
   public abstract long identity();
 
   /**

@@ -83,18 +83,20 @@ public final class BranchTimes {
   }
 
   /**
-   * The latest recorded time, even if its data is lost; 0 if there are no timestamps. Does no I/O.
+   * Returns the time of the newest timestamp, even if the writes that it refers to are lost.
+   * Returns 0 if there are no timestamps. Does no I/O.
    */
   public long latestMillis() {
     return pages.isEmpty() ? 0 : pages.getLast().span.last().millis();
   }
 
   /**
-   * Returns the first timestamp that belongs to this {@link Branch} itself, or null. Such a
-   * timestamp is later than {@code earlierEndMillis}, or covers a new write.
+   * Returns the first timestamp that this {@link Branch} did not inherit from older data, or null.
+   * A timestamp qualifies if it is later than {@code earlierEndMillis}, or if it covers a new
+   * write.
    *
-   * <p>A master that was restored from old data also has the timestamps of that data. They must be
-   * skipped, or the master would seem to have been running without writes since then.
+   * <p>A master that was restored from old data also has that data's timestamps. If they counted,
+   * the master would seem to have been running, without writes, ever since that old time.
    */
   @Nullable TimeMark firstAfter(long earlierEndMillis) throws IOException {
     long inherited = Math.max(branch.start(), branch.ownFrom());
@@ -172,7 +174,8 @@ public final class BranchTimes {
     if (before == null) {
       throw new IOException("the AOF has no timestamps; restore to an offset");
     }
-    // A master's own AOF is always up to date, whereas a backup or a replica may lack later writes.
+    // The requested time is after the last timestamp. In a master's own AOF, that just means that
+    // nothing was written since. A backup or a replica, however, may lack later writes.
     boolean isComplete =
         isNewest
             && branch.kind() == Branch.Kind.AOF
@@ -233,8 +236,8 @@ public final class BranchTimes {
   }
 
   /**
-   * Returns the periods whose writes have no timestamps, so that a restore by time cannot target
-   * them.
+   * Returns the periods whose writes have no timestamps. A restore cannot target a time within such
+   * a period.
    */
   public List<Gap> gaps() throws IOException {
     List<Gap> gaps = new ArrayList<>();

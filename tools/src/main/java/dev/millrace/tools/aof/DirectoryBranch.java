@@ -55,8 +55,8 @@ public final class DirectoryBranch extends Branch {
   DirectoryBranch(LogDirectory log) throws IOException {
     this.log = log;
     List<String> names = log.store().list();
-    // Ignore the backup's index files if there is also a ledger directory. A server has then been
-    // started on this backup, so the indexes are stale.
+    // Ignore the backup's index files if there is also a directory named "ledger". That directory
+    // shows that a server has been started on this backup, so the indexes are stale.
     boolean indexed =
         names.stream().anyMatch(name -> name.endsWith(BackupIndex.SUFFIX))
             && !Files.exists(log.path().resolve("ledger"));
@@ -102,9 +102,9 @@ public final class DirectoryBranch extends Branch {
     }
     starts.forEach(this::readIndex);
     for (LogInspector.Finding finding : inspector.missingFiles()) {
-      // Report a missing file only if it lies after the end of the data. This directory may have
-      // been copied while the backup was running, so its manifest may list files that were pruned
-      // or not yet copied.
+      // The manifest lists a file that does not exist. Report that only if the file lies after the
+      // end of the data. Other missing files are normal if this directory was copied while the
+      // backup was running: they were pruned, or not yet copied.
       if (missingEnd.isEmpty() && finding.offset() >= end() && !starts.contains(finding.offset())) {
         missingEnd = finding.file() + " is missing";
       }
@@ -154,8 +154,8 @@ public final class DirectoryBranch extends Branch {
               ? ""
               : name + (fileEnd == start ? " is missing or empty" : " is shorter than its index");
       segments.add(new Segment(start, end, problem));
-      // Tolerate an open segment that is shorter than its index but not empty. That is normal in a
-      // copy of a running backup.
+      // A segment that was still being written may be shorter than its index says. That is normal
+      // in a copy of a running backup, so report it only if the segment is empty.
       if (isShort && (index.sealed() || fileEnd == start)) {
         missingEnd = problem;
       } else {

@@ -123,8 +123,8 @@ public record DirectoryLocation(Path path) implements Location {
       return List.of();
     }
     ended.sort(Comparator.comparingLong(Dated::millis));
-    // The branch that is still being written should be the newest. Ignore it if a finished branch
-    // is newer. That can happen if the backup was copied while it was running.
+    // Ignore the unfinished branch if a finished branch is newer. The unfinished one is then a
+    // leftover, from copying the backup while it was running.
     current.removeIf(stale ->
         stale.identity() != 0
             && ended.stream().anyMatch(one -> one.branch.identity() > stale.identity()));

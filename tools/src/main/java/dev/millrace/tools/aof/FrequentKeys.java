@@ -16,9 +16,9 @@ import org.apache.datasketches.frequencies.FrequentLongsSketch;
  */
 final class FrequentKeys {
   /**
-   * The capacity of the sketch and of the name map. When the map is full, the names of light keys
-   * are removed. The sketch tracks at most 75 % of this many keys, so that frees at least 25 % of
-   * the map.
+   * The capacity of the sketch and of the name map. When the map is full, it drops the keys whose
+   * weight is within the sketch's error bound. This always frees at least 25 % of the map, because
+   * the sketch fills only 75 % of its capacity.
    */
   private static final int SLOTS = 1 << 14;
 
@@ -85,8 +85,9 @@ final class FrequentKeys {
    * as heavy as the average other key.
    */
   boolean standsOut() {
-    // Once the sketch has overflowed, the number of keys is unknown, so use the sketch's capacity.
-    // That number is too low, which makes the mean too high.
+    // Once the sketch has overflowed, the number of distinct keys is unknown, so use the sketch's
+    // capacity instead. The real number is larger, so the mean is overestimated and the test errs
+    // towards "not hot".
     int keys =
         sketch.getMaximumError() == 0 ? sketch.getNumActiveItems() : sketch.getMaximumMapCapacity();
     double mean = (double) total() / keys;

@@ -87,8 +87,8 @@ public final class HistoryCommand implements Callable<Integer> {
           }
           out.println("# the oldest offset to restore to is " + branch.start());
           branch.problems().forEach(problem -> out.println("# incomplete: " + problem));
-          // Start at the divergence point, because earlier commands were listed with the previous
-          // history.
+          // Start each later branch at its divergence point, because the commands before that point
+          // were listed with the previous branch.
           list(branch, branch.equals(timeline.branches().getFirst()) ? 0 : branch.ownFrom(), keys);
         }
       }
@@ -123,9 +123,9 @@ public final class HistoryCommand implements Callable<Integer> {
   }
 
   /**
-   * A slot migration labels its commands with a PING in the replication stream. Given a PING's
-   * argument, returns the note to print next to those commands. Returns an empty string for any
-   * other PING.
+   * Returns the note to print next to the commands of a slot migration. A migration labels its
+   * commands by adding a special PING to the replication stream. Returns an empty string if the
+   * given PING argument is not such a label.
    */
   private static String remark(String argument) {
     for (MigrationLabel label : MigrationLabel.values()) {

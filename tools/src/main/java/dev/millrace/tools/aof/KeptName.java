@@ -3,7 +3,12 @@ package dev.millrace.tools.aof;
 import dev.millrace.engine.memory.Memory;
 import java.nio.charset.StandardCharsets;
 
-/** A key name for a ranking, truncated to limit memory use (law L7), with its original length. */
+/**
+ * A key name as stored for a report of the top keys. Long names are truncated to limit memory use
+ * (law L7).
+ *
+ * @param length the length of the whole name
+ */
 record KeptName(String head, int length) {
   private static final int BYTES_MAX = 1024;
 

@@ -90,7 +90,10 @@ final class KeyChoice {
     return new KeySelection(KeyText.parsePattern(pattern), exact);
   }
 
-  /** Returns each explicitly named key's possible spellings: with escapes decoded, and literal. */
+  /**
+   * Returns the possible byte values of each key that was given by name. A name with an escape has
+   * two: one with the escape decoded, and one taken literally.
+   */
   private List<List<byte[]>> exactNames() {
     List<List<byte[]>> exact = new ArrayList<>();
     names.forEach(name -> exact.add(KeyText.meanings(name)));

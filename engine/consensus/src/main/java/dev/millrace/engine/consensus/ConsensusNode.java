@@ -88,7 +88,8 @@ final class ConsensusNode
   }
 
   /**
-   * Disconnects blocked clients, whose reads would otherwise resume without leader confirmation.
+   * Disconnects a follower's blocked clients when follower reads are turned off. Otherwise their
+   * reads would later resume without being confirmed by the leader.
    */
   private void followerReadsChanged() {
     if (!leads() && !config.consensus.followerReads.value()) {
@@ -159,8 +160,9 @@ final class ConsensusNode
     busy.ticked(now, present.peers().busyNotices());
     abilities.update(present.peers().awaited());
     clients.update(named(present.group()), present.isServing() || present.hearsLeader());
-    // Refresh the commit offset even if no reply is waiting for it. Stock replicas receive only
-    // committed bytes, so they would otherwise not get the leader's PINGs.
+    // Refresh the commit offset even if no reply is waiting for it. Redis and Valkey replicas are
+    // sent the stream only up to that offset. If it stood still, they would not receive the
+    // leader's PINGs.
     long _ = server.replication().commit().refresh();
     Group group = present.group();
     if (group != null && present.state() == Member.State.LEADING) {
@@ -220,8 +222,8 @@ final class ConsensusNode
       }
     } else if (message instanceof Message.Reads reads
         && present.peers().mustCommitFirst(reads, verdict)) {
-      // Hold the confirmation until the current writes are committed. A commit requires a valid
-      // lease, so it also proves that this node is still the leader.
+      // Delay the reply to the follower until the current writes are committed. Committing requires
+      // valid leases, so the wait also proves that this node is still the leader.
       from.client().sawData(true);
     }
     return verdict.name();
@@ -270,8 +272,8 @@ final class ConsensusNode
   }
 
   /**
-   * Rejects a PUBLISH if this node is not the leader but the client may think that it is. The
-   * message might otherwise never reach its subscribers. Other clients may publish on any node.
+   * Rejects a PUBLISH from a client that may mistake this node for the leader. Such a message might
+   * never reach its subscribers. Clients that cannot have been misled may publish on any node.
    */
   void requireAudience(Client client) {
     Member present = member;
@@ -346,8 +348,8 @@ final class ConsensusNode
       return null;
     }
     if (command.has(CommandFlag.PUBSUB)) {
-      // Followers accept Pub/Sub commands. A leader replies only once the message is committed, so
-      // it refuses the command while it cannot commit.
+      // Followers always accept Pub/Sub commands. A leader must commit a message before it replies,
+      // so it refuses these commands while it is unable to commit.
       return present != null && present.leads() ? present.refusal(false, 0, false) : null;
     }
     if (present == null) {

@@ -64,7 +64,8 @@ public final class ConsensusPart implements ServerPart {
     }
     if (command.equals("cluster|reset")) {
       return call -> {
-        // CLUSTER RESET would delete a follower's keys while it still counts as an in-sync replica.
+        // Refuse CLUSTER RESET on a follower. It would delete the keys of a node that still counts
+        // as an in-sync replica.
         if (node().isFollower()) {
           throw new CommandError(
               "ERR not allowed on a follower in consensus mode, which the voters can still elect."
@@ -85,9 +86,9 @@ public final class ConsensusPart implements ServerPart {
   }
 
   /**
-   * Wraps a handler so that the leader refuses the command if any follower cannot apply it. The
-   * {@link Gatekeeper} makes the same check earlier. However, it does not see RESTORE payloads,
-   * imports, or the commands that a script runs after its first write.
+   * Wraps a handler so that the leader refuses the command if any follower cannot apply it. This
+   * repeats the {@link Gatekeeper}'s check to cover the cases that it misses: RESTORE payloads,
+   * imports, and the commands that a script runs after its first write.
    */
   private CommandHandler applicable(String command, CommandHandler handler) {
     if (EarlierReleases.OLDEST.contains(command) && !command.startsWith("restore")) {
@@ -107,7 +108,8 @@ public final class ConsensusPart implements ServerPart {
   }
 
   /**
-   * Looks up the consensus node on each call, because gatekeepers are registered before it exists.
+   * Delegates to the consensus node. The node cannot be registered directly, because it does not
+   * exist yet when gatekeepers are registered.
    */
   private final class Guard implements Gatekeeper {
     @Override

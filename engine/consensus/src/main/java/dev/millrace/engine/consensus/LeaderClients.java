@@ -46,8 +46,10 @@ final class LeaderClients {
   }
 
   /**
-   * Records which node the voters report as the leader. If this node has no working leader for two
-   * timeouts, this also disconnects blocked clients and subscribers. Call this regularly.
+   * Records which node the voters report as the leader. Call this regularly.
+   *
+   * <p>Also disconnects blocked clients and subscribers once this node has been without a working
+   * leader for 2 × {@code consensus-timeout}.
    *
    * @param isSettled whether this node is a confirmed leader or is in contact with the leader
    */
@@ -71,7 +73,8 @@ final class LeaderClients {
   }
 
   /**
-   * Whether the voters may have been reporting this node as the leader when the client connected.
+   * Whether the client may mistake this node for the leader. That is possible if it connected while
+   * the voters could still have been directing clients to this node.
    */
   boolean mayBeMisled(Client client) {
     return client.createdMillis() <= namedUntil;

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Makes the leader refuse writes that an in-sync replica on an older release cannot apply. Such a
  * write would stop that replica and, with {@code min-replicas-to-write}, block all writes.
  *
- * <p>A node's "abilities" are the names of its write commands and module types, so new commands and
- * types are covered automatically. A release that extends an existing command propagates it in the
- * older form.
+ * <p>Each node announces its "abilities": the names of its write commands and module types. New
+ * commands and types are thus detected automatically. Extensions of an existing command are not, so
+ * a release that adds one propagates the command in its older form.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,7 +36,10 @@ final class ReplicaAbilities {
   /** The error message for each command or module type that some replica does not support. */
   private final Map<String, String> errors = new HashMap<>();
 
-  /** Calls {@code findOwn} lazily and only once, after all commands have been declared. */
+  /**
+   * Takes a supplier of this server's own abilities. It is called once, on first use, when all
+   * commands have been declared.
+   */
   ReplicaAbilities(Supplier<Set<String>> findOwn) {
     this.findOwn = findOwn;
   }

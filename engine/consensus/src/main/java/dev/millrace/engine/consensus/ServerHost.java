@@ -145,7 +145,7 @@ final class ServerHost implements Host {
     }
   }
 
-  /** In a cluster, makes this follower a replica of its leader. */
+  /** In cluster mode, updates the cluster topology to show this node as a replica of its leader. */
   void followInShard() {
     if (shard != null) {
       shard.follow(server.role().master());
@@ -349,8 +349,9 @@ final class ServerHost implements Host {
     LinkStatus before = server.role().link();
     server.role().follow(leader);
     if (before != null) {
-      // Remember when the old link last received data, which limits the old leader's lease. The
-      // link is closed by now and sends no more ACKs, so later data cannot extend that lease.
+      // Remember when the old link last received data, because the old leader's lease is counted
+      // from that time. The link is closed by now and sends no more ACKs, so nothing can extend
+      // that lease.
       heardByEarlierLinks = Math.max(heardByEarlierLinks, heard(before));
     }
   }

@@ -91,7 +91,8 @@ final class VoterCheck {
       return identity;
     }
     // VOTER IDENTITY has failed, so use two older commands instead. Either the voter runs an
-    // earlier release, or the ACL user was set up for one and may not run the new command.
+    // earlier release, or the ACL rules date from an earlier release and do not allow the new
+    // command.
     Set<String> voters = Set.copyOf(open.ask(List.of("VOTER", "LIST")));
     Group group = Answer.of(open.ask(List.of("VOTER", "ASK", name))).group();
     return new VoterIdentity("", group == null ? "" : group.id(), voters);

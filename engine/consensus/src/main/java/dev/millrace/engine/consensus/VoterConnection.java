@@ -56,8 +56,8 @@ public final class VoterConnection implements AutoCloseable {
   }
 
   /**
-   * Sends a request whose reply is an array. For ADD and REMOVE, returns the final status line:
-   * {@code +OK} or {@code -ERR …}.
+   * Sends a request and returns its array reply. VOTER ADD and VOTER REMOVE reply with a single
+   * line instead, {@code +OK} or {@code -ERR …}, which is returned as a one-element list.
    *
    * @throws IOException on an I/O error, or with the reason if the request is refused
    */

@@ -84,7 +84,8 @@ final class VoterLine implements Voters, AutoCloseable {
   }
 
   /**
-   * Sends a request without hedging, trying the voters in turn. Fails at once if the queue is full.
+   * Sends a request to one voter at a time, and tries the next voter only after a failure. Fails at
+   * once if the request queue is full.
    */
   void ask(List<String> words, Told then) {
     submit(new Question(words, Long.MAX_VALUE, then));
@@ -191,8 +192,9 @@ final class VoterLine implements Voters, AutoCloseable {
     }
 
     private VoterConnection verifiedConnection() throws IOException, InterruptedException {
-      // Trust that rests only on a majority expires. Reconnect then, which resolves the voter's
-      // host name and verifies the voter again.
+      // If the voter is trusted only because a majority of the voters vouched for it, repeat the
+      // check every few seconds. Reconnecting resolves the voter's host name and verifies the voter
+      // again.
       if (basis == VoterCheck.Basis.MAJORITY
           && System.nanoTime() - verifiedNanos > MAJORITY_VALID_NANOS) {
         disconnect();

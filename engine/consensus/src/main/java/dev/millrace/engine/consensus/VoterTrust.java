@@ -61,8 +61,9 @@ final class VoterTrust {
     if (2 * backing > named.size()) {
       return true;
     }
-    // There is no majority of the configured voters, but consensus-voters may also list future or
-    // removed voters. So accept a majority of the Raft members that this voter reports.
+    // This voter lacks a majority among the configured voters. But consensus-voters may list voters
+    // that were removed or are not added yet. So also accept a majority among the actual Raft
+    // members, as this voter reports them.
     return isComplete
         && !voter.voters().isEmpty()
         && named.containsAll(voter.voters())

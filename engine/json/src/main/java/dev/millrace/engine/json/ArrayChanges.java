@@ -62,8 +62,8 @@ final class ArrayChanges {
   }
 
   /**
-   * Parses the path and joins the values as {@code ,a,b,}. An append uses the leading comma, and an
-   * insert uses the trailing comma.
+   * Parses the path and the value arguments. The values are stored with a comma at each end, as
+   * {@code ,a,b,}. An append then uses {@code ,a,b}, and an insert uses {@code a,b,}.
    */
   private void parse(Call call, int firstValue) {
     work.parsePath(call, 2);
@@ -142,7 +142,8 @@ final class ArrayChanges {
     int first = nearestIndex(index, size);
     int last = nearestIndex(stop, size);
     int kept = size == 0 || index >= size ? 0 : Math.max(0, last - first + 1);
-    // valkey-json treats a negative index as before the first element, not as counted from the end.
+    // In valkey-json, a negative index does not count from the end. It means a position before the
+    // first element.
     boolean differs = size > 0 && (stop < 0 ? kept > 0 : index < 0 && first > 0);
     if (differs && work.dialect.isValkey("a negative index in JSON.ARRTRIM")) {
       first = 0;

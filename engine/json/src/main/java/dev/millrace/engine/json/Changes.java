@@ -76,8 +76,8 @@ final class Changes implements AutoCloseable {
   }
 
   /**
-   * Returns the byte position of each changed value in the document. For an added member, the entry
-   * is the bitwise complement of the object's position.
+   * Returns the byte position of each changed value in the document. An added member has no
+   * position yet, so its entry is {@code ~p}, where p is the position of the enclosing object.
    */
   int[] locations(Matches matches) {
     int[] locations = new int[count()];

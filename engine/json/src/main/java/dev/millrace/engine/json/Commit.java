@@ -36,8 +36,9 @@ final class Commit {
   }
 
   /**
-   * Whether the path matches the same value more than once. Only valkey-json allows that, and
-   * changes the value once. In any other dialect, a repeated match throws an error.
+   * Whether the path matches the same value more than once. This is allowed only for a command from
+   * valkey-json, which changes such a value once. For any other command, this method throws an
+   * error instead of returning true.
    */
   boolean hasRepeatedMatches() {
     for (int rank = 1; rank < sorted.count(); rank++) {

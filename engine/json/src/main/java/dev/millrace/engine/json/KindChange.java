@@ -20,7 +20,10 @@ final class KindChange {
   private final IntConsumer change;
   private int last;
 
-  /** {@code change} adds the edits for one match, and appends its result. */
+  /**
+   * Creates the command. The callback is run for each match of the right type: it plans the edits
+   * for that match and appends the result.
+   */
   KindChange(Workspace work, Commit commit, Kind kind, String event, IntConsumer change) {
     this.work = work;
     this.commit = commit;
@@ -67,8 +70,9 @@ final class KindChange {
   }
 
   /**
-   * Refuses a valkey-json write whose path matches both an array and its elements, because
-   * valkey-json uses stale element pointers in that case.
+   * Refuses a write replicated from valkey-json if its path matches both an array and elements of
+   * that array. valkey-json follows stale pointers in that case, so its result cannot be
+   * reproduced.
    */
   private void checkElementsOfMatches() {
     for (int i = 0; i < work.matches.count(); i++) {

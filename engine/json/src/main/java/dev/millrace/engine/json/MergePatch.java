@@ -84,7 +84,10 @@ final class MergePatch {
     }
   }
 
-  /** Appends the result of patching a non-object: the patch without its null members. */
+  /**
+   * Appends a value from the patch, leaving out object members that are null. This is the result of
+   * a merge if the target is missing or is not an object.
+   */
   private void appendWithoutNulls(int change) {
     if (patch.kind(change) != Kind.OBJECT) {
       patch.copy(change, values);

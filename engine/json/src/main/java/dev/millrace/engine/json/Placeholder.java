@@ -3,10 +3,13 @@ package dev.millrace.engine.json;
 import dev.millrace.engine.json.text.Text;
 
 /**
- * A workaround for replicating a new object member whose name contains {@code /} or {@code ~}.
- * valkey-json decodes a new name as a JSON Pointer token (RFC 6901), but reads an existing name
- * literally. The three commands below use a temporary placeholder member to get the same result in
- * both modules. They require that no member has the encoded name already.
+ * A workaround for replicating a new object member whose name contains {@code /} or {@code ~}. When
+ * valkey-json adds a member, it decodes the name as a JSON Pointer token (RFC 6901). When it looks
+ * up an existing member, it takes the name literally.
+ *
+ * <p>So the write is replicated as three commands, which use a temporary placeholder member. In
+ * this example, both modules end up with {@code "a/b":7}. The workaround requires that no member
+ * has the encoded name already.
  *
  * <pre>
  *                          RedisJSON       valkey-json
@@ -19,8 +22,9 @@ import dev.millrace.engine.json.text.Text;
  */
 final class Placeholder {
   /**
-   * The value of the temporary member. A Millrace replica recognizes the workaround by this value.
-   * It may then either decode the name or take it literally, because the end result is the same.
+   * The value of the temporary member, by which a Millrace replica recognizes the workaround. The
+   * replica then need not know which JSON module to imitate, because both end up with the same
+   * document.
    */
   static final String VALUE = "\"millrace:placeholder\"";
 
@@ -35,7 +39,10 @@ final class Placeholder {
     return isEqual;
   }
 
-  /** Whether the name in {@code [from, to)} is the JSON Pointer encoding of a different name. */
+  /**
+   * Whether the name in {@code [from, to)} could be the JSON Pointer encoding of another name. For
+   * example, {@code a~1b} encodes {@code a/b}.
+   */
   static boolean isEncoded(Text text, int from, int to) {
     for (int i = from; i < to; i++) {
       if (text.at(i) == '/'

@@ -40,17 +40,19 @@ final class Propagation implements AutoCloseable {
   private static final byte[] PEXPIREAT = Words.of("pexpireat");
   private static final byte[] ROOT = Words.of("$");
 
-  // These constants estimate what one more command costs a replica. The unit is the cost of one
-  // byte of a JSON value. Rewriting a piece of the document costs COMMAND_BYTES. Finding that piece
-  // costs the document's size divided by DOCUMENT_BYTES_PER_BYTE.
+  // These constants estimate what each additional command costs a replica, so that many small
+  // commands can be compared with one large value. A command costs as much as COMMAND_BYTES bytes
+  // of JSON, for rewriting one piece of the document. Finding that piece adds one byte for every
+  // DOCUMENT_BYTES_PER_BYTE bytes of the document.
   private static final int COMMAND_BYTES = 512;
   private static final int DOCUMENT_BYTES_PER_BYTE = 8192;
 
   /** Up to this size, replacing a whole value is as cheap as editing it. */
   private static final int SMALL_BYTES = 4096;
 
-  // The columns of pathEnds. The paths buffer holds the JSON path of each change, optionally
-  // followed by the path of its Placeholder. The two columns say where those paths end.
+  // The columns of the pathEnds table, which has one row per change. Both hold positions in the
+  // paths buffer. PATH_END is where the change's JSON path ends. PLACEHOLDER_END is where the
+  // optional Placeholder path after it ends.
   private static final int PATH_END = 0;
   private static final int PLACEHOLDER_END = 1;
 
@@ -90,8 +92,8 @@ final class Propagation implements AutoCloseable {
     document.open(entry);
     growth = work.type.lengthAfter(entry, work.edits) - document.length();
     enclosing = changes.node(0);
-    // If the document becomes empty, do not replicate the individual deletions. Redis 8 would
-    // delete the whole key along with the root's last child.
+    // If the document becomes empty, do not replicate the individual deletions. On Redis 8,
+    // deleting the root's last child would delete the whole key.
     boolean needsValue = document.length() + growth == Removal.EMPTY_CONTAINER_BYTES;
     for (int i = 0; i < changes.count(); i++) {
       int node = changes.node(i);
@@ -146,8 +148,8 @@ final class Propagation implements AutoCloseable {
   }
 
   /**
-   * Writes the path of a new member's {@link Placeholder}. Returns false if that name may already
-   * be in use.
+   * Writes the path of the temporary {@link Placeholder} for a new member. Returns false if a
+   * placeholder's name could collide with that of a real member.
    */
   private boolean writePlaceholderPath(int change) {
     int from = changes.from(change);
@@ -190,9 +192,10 @@ final class Propagation implements AutoCloseable {
         room -= 2 * each;
       }
       pathEnds.set(i, PLACEHOLDER_END, paths.length());
-      // Add new members first, so that the root is never temporarily empty. Order the other changes
-      // from the end of the document backwards, so that array indexes stay valid. For the same
-      // value, a deletion comes last.
+      // Choose the order in which the changes are replicated. New members come first, so that the
+      // root is never temporarily empty. The other changes run from the end of the document to its
+      // start, so that array indexes stay valid. If a value is both changed and deleted, the
+      // deletion comes last.
       int rank =
           -2 * matches.valueOf(changes.node(i)) + (changes.action(i) == Action.DELETE ? 1 : 0);
       order.add(adds ? Integer.MIN_VALUE : rank, i);

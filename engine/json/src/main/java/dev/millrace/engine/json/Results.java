@@ -126,7 +126,8 @@ final class Results implements AutoCloseable {
     }
     int items = 0;
     int at = view.firstChild(container) == Document.NONE ? container + 1 : container;
-    // Names and values alternate; each follows a bracket, a comma or a colon.
+    // Each iteration writes one array element, member name or member value. The cursor rests on the
+    // bracket, comma or colon just before that item.
     for (; view.at(at) != (isObject ? '}' : ']'); items++) {
       boolean asText = form == Form.EXPANDED_ONCE && view.kind(at + 1).isContainer();
       at = value(reply, at + 1, asText ? Form.TEXT : form);

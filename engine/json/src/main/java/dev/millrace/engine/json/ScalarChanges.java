@@ -122,8 +122,9 @@ final class ScalarChanges {
   }
 
   /**
-   * Appends the exact integer result. Returns false if double arithmetic is needed to match
-   * valkey-json, which uses doubles for products and on overflow.
+   * Computes the result with integer arithmetic and appends it. Returns false if the caller must
+   * use doubles instead, to reproduce valkey-json's result. valkey-json uses doubles for
+   * multiplication and on overflow.
    */
   private boolean appendExact(Operation operation, long left, long right) {
     try {
@@ -148,8 +149,8 @@ final class ScalarChanges {
     if (!Double.isFinite(result)) {
       throw NOT_FINITE;
     }
-    // Do not replicate this command verbatim, because valkey-json would store the result with 17
-    // digits.
+    // Replicate the result instead of the command. A valkey-json replica that did the arithmetic
+    // itself would store the number with 17 digits.
     work.dialect.notPortable();
     boolean fits =
         operation == Operation.ADD

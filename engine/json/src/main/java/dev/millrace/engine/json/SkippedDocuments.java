@@ -63,8 +63,8 @@ final class SkippedDocuments {
   }
 
   /**
-   * Adds a hint about {@code skip-unsupported-types} to an error that the directive would have
-   * avoided.
+   * If {@code skip-unsupported-types} would have prevented this error, returns the error with a
+   * hint about that directive. Otherwise returns it unchanged.
    */
   CommandError withHint(Call call, CommandError error) {
     return isValueRefused && call.isReplayed()

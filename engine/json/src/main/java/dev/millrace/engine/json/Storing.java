@@ -82,8 +82,8 @@ final class Storing {
 
   /**
    * Whether a replayed command was written by Millrace 0.2.0. Call this only for JSON.MSET, or for
-   * JSON.SET with the FPHA option. Later releases never propagate those forms, so if one comes from
-   * Millrace, it comes from 0.2.0.
+   * JSON.SET with the FPHA option. Later releases never propagate those two forms, so it is enough
+   * to check that the command comes from Millrace.
    */
   private static boolean isOfRelease020(Call call) {
     return call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
@@ -133,8 +133,8 @@ final class Storing {
     work.open(entry);
     boolean isPresent = work.searchTo(ValkeySearch.Purpose.SET) > 0;
     if (!work.path.isDefinite()) {
-      // The JSON modules differ for a path that can match several values, such as $.*.a.
-      // valkey-json adds the member a wherever it is missing. It also propagates the write even if
+      // The JSON modules differ if the path can match several values. For $.*.price, valkey-json
+      // adds "price" to every matched object that lacks it. It also propagates the write even if
       // nothing matched.
       work.dialect.notPortable();
       JsonDialect dialect = work.dialect.current();
@@ -178,8 +178,9 @@ final class Storing {
     takeLastName();
     checkNewName(valueEnd);
     if (work.changes.count() == 1) {
-      // Reproduce a quirk of valkey-json. If exactly one match already exists, it swaps that old
-      // value with the new value. The members that it adds then get the old value.
+      // Reproduce a quirk of valkey-json. If the member already exists in exactly one place,
+      // valkey-json swaps the old value there with the command's value. As a result, the members
+      // that it adds elsewhere get the old value.
       work.document.copy(sorted.position(missing), values);
     } else {
       values.append(values, 0, valueEnd);
@@ -248,10 +249,12 @@ final class Storing {
   }
 
   /**
-   * Decodes the name of a new {@link Placeholder} member as valkey-json does, so that {@code a~1b}
-   * becomes {@code a/b}. This is done only in the Valkey and unknown dialects. They would otherwise
-   * refuse the next command, because it would add a name with {@code /} or {@code ~}. Returns false
-   * if the name is unchanged.
+   * If the new member is a {@link Placeholder}, decodes its name as valkey-json does: {@code a~1b}
+   * becomes {@code a/b}. Returns false if the name is unchanged.
+   *
+   * <p>Only the Valkey and unknown dialects need this, because they refuse to add a name with
+   * {@code /} or {@code ~}. After the decoding, the workaround's next command finds {@code a/b}
+   * already there, and only replaces its value.
    */
   private boolean decodePlaceholder(int valueEnd) {
     Text values = work.values;
@@ -284,8 +287,8 @@ final class Storing {
     if (apply(call, entry, 1, plan, event)) {
       call.reply().ok();
     } else if (call.isReplayed()) {
-      // No JSON module propagates a write that replied null, so this write succeeded on the master.
-      // It stored nothing here, so report an error.
+      // This write stored nothing here, but it must have succeeded on the master: no JSON module
+      // propagates a write that replied null. Report the mismatch as an error.
       throw NOT_STORED;
     } else {
       call.reply().nullBulk();
@@ -373,8 +376,9 @@ final class Storing {
       if (plan == Plan.EDITS) {
         work.type.lengthAfter(entry, work.edits);
       }
-      // Save the matches now, except for writes from valkey-json or release 0.2.0. Those resolve
-      // each path only after applying the preceding triplets.
+      // Save what the path matches now, before any triplet is applied. Skip this for writes from
+      // valkey-json or Millrace 0.2.0, which evaluate each path only after applying the preceding
+      // triplets.
       if (hasPath && !isOfRelease020(call) && work.dialect.current() != JsonDialect.VALKEY) {
         boolean adds = work.changes.count() > 0 && work.changes.action(0) == Changes.Action.ADD;
         work.triplets.save(call, key, adds || plan == Plan.NOTHING);
@@ -408,8 +412,9 @@ final class Storing {
   }
 
   /**
-   * Plans a JSON.MSET triplet from its saved matches. As in RedisJSON, a planned replacement never
-   * adds a member, and a planned addition never overwrites one.
+   * Plans a JSON.MSET triplet from the matches that were saved before the document changed. As in
+   * RedisJSON, the triplet keeps its original purpose. It does nothing if the value to replace is
+   * gone, or if the member to add exists by now.
    */
   private Plan planSaved(long entry, int key) {
     work.dialect.notPortable();

@@ -32,8 +32,8 @@ final class Triplets implements AutoCloseable {
   }
 
   /**
-   * Saves the values that a triplet's JSON path matches. This is skipped unless an earlier triplet
-   * may have the same key, and so may change the document first.
+   * Saves the values that a triplet's JSON path matches. They are saved only if an earlier triplet
+   * may have the same key, because otherwise the document cannot change in between.
    *
    * @param adds whether the match is an object that gets a new member
    */

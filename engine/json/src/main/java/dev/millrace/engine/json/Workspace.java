@@ -83,7 +83,8 @@ final class Workspace implements AutoCloseable {
       try {
         handler.run(call);
       } catch (CommandError error) {
-        // JSON.MSET has already applied skip-unsupported-types to each of its keys.
+        // Never skip a whole JSON.MSET here, because it applies skip-unsupported-types to each key
+        // itself.
         if (Storing.isMany(call) || !skipped.covers(call, 1, error)) {
           throw skipped.withHint(call, error);
         }
@@ -199,8 +200,11 @@ final class Workspace implements AutoCloseable {
   }
 
   /**
-   * Plans to add a member to an object. Its text runs from {@code comma} to the end of {@link
-   * #values}.
+   * Plans to add a member to an object. The member's text must be at the end of {@link #values},
+   * preceded by a comma.
+   *
+   * @param closer the position of the object's closing brace in the document
+   * @param comma the position of that comma in {@link #values}
    */
   void addMember(int node, int closer, int comma) {
     edits.append(closer, comma, values.length());

@@ -91,7 +91,11 @@ final class LuaBinary {
     static final SystemCall CLOSE = SystemCall.returningInt("close");
   }
 
-  /** Tries each directory in turn; {@code refusals} lists the earlier failures. */
+  /**
+   * Loads the library from a temporary file, trying each directory in turn.
+   *
+   * @param refusals the failures of earlier attempts, for the error message
+   */
   static SymbolLookup loadFromFolder(byte[] library, List<Path> folders, List<String> refusals)
       throws IOException {
     List<String> all = new ArrayList<>(refusals);

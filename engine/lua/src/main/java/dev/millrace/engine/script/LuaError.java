@@ -47,7 +47,10 @@ public final class LuaError extends RuntimeException {
     return new LuaError(Kind.TABLE, text, 0);
   }
 
-  /** Like {@link #table}, for a command's error reply that the error stats have already counted. */
+  /**
+   * Like {@link #table}, but for the error reply of a command. Such an error has already been
+   * counted in INFO errorstats.
+   */
   public static LuaError replied(String text) {
     return new LuaError(Kind.REPLIED, text, 0);
   }
@@ -58,8 +61,8 @@ public final class LuaError extends RuntimeException {
   }
 
   /**
-   * Delegates the error to a C function. That function is called with the same arguments and must
-   * fail.
+   * Creates an error that one of Lua's own C functions will raise. The C function is called with
+   * the arguments of the current call, so use this only if those arguments make it fail.
    */
   static LuaError raisedBy(long function) {
     return new LuaError(Kind.NATIVE, "", function);

@@ -17,9 +17,9 @@ import java.util.Set;
  * <p>The limit is off while Lua calls into Java, because the error would longjmp across Java
  * frames. The Java code must limit its own allocations.
  *
- * <p>Each coroutine stack is padded, to absorb an overflow in Lua 5.1. Lua reserves too little
- * stack when a vararg function with many parameters gets few arguments. Stacks are recognized by
- * their fixed initial size.
+ * <p>The allocator also works around a buffer overflow in Lua 5.1. Lua reserves too little stack
+ * when a vararg function with many parameters gets few arguments. So the allocator adds padding to
+ * each coroutine stack. It recognizes a stack by its fixed initial size.
  *
  * <p>Owned by: the thread that runs the Lua state.
  */

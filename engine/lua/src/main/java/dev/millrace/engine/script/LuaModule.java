@@ -51,7 +51,10 @@ public final class LuaModule {
     return this;
   }
 
-  /** Adds a null pointer constant, which is unequal to any other value. */
+  /**
+   * Adds a constant that holds a null pointer (a light userdata), such as {@code cjson.null}. It
+   * differs from every other Lua value, including nil.
+   */
   LuaModule nullPointer(String field) {
     constants.put(field, Void.class);
     return this;

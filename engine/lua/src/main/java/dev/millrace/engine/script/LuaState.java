@@ -17,17 +17,19 @@ import org.slf4j.LoggerFactory;
 /**
  * One Lua state, with support for functions written in Java.
  *
- * <p>A Lua error is a {@code longjmp} to the innermost protected call, and must not cross a Java
- * frame. So a Java function returns the error as its result and installs {@code lua_error} as the
- * return hook. Lua calls the hook with the function's frame still in place and the result on top of
- * the stack. The error is thus raised from C, with the same position and names as for a C function.
+ * <p>Lua raises an error by a {@code longjmp} to the innermost protected call. That jump must not
+ * cross a Java frame, so a Java function cannot raise an error directly. Instead, it installs
+ * {@code lua_error} as the return hook and returns the error as its result. Lua calls the hook with
+ * the function's frame still in place and the result on top of the stack. The error is thus raised
+ * from C, with the same source position and names as for a C function.
  *
  * <p>Code that catches the error must reset the hook, so {@code pcall}, {@code xpcall} and {@code
  * load} are reimplemented. A coroutine that dies of an error needs no reset, because hooks are per
  * coroutine.
  *
  * <p>A script is aborted in a similar way, by installing {@code luaL_error} as the line hook. That
- * function reads the hook's event record as its message, so the raw message is the event number.
+ * function expects a message, but Lua passes it the hook's event record. The raw message is
+ * therefore a single byte, the event number, and is later replaced by the real error.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -140,10 +142,10 @@ public final class LuaState implements AutoCloseable {
   /**
    * Compiles source code and pushes the function.
    *
-   * <p>This works around two bugs in Lua 5.1's parser. First, the parser uses strings that are not
-   * GC roots, notably the chunk name. So the name is kept on the stack and the collector is
-   * stopped. Second, its 32-bit count of the equals signs in {@code [==[} is unchecked, so overlong
-   * delimiters are refused.
+   * <p>This works around two bugs in Lua 5.1's parser. First, the garbage collector can free
+   * strings that the parser still uses, notably the chunk name. So the name is kept on the stack
+   * and the collector is stopped. Second, the parser counts the equals signs in {@code [==[} in 32
+   * bits without checking for overflow. So overlong delimiters are refused.
    *
    * @return true on success; otherwise the error message is pushed
    */
@@ -160,7 +162,8 @@ public final class LuaState implements AutoCloseable {
     boolean before = memory.unbounded(false);
     LuaApi.collect(lua, LuaApi.COLLECT_STOP, 0);
     try (Arena temporary = Arena.ofConfined()) {
-      // Lua does not verify bytecode, so force it to be parsed as text.
+      // Never load precompiled bytecode, because Lua does not verify it. A leading space makes Lua
+      // treat such input as source text.
       boolean binary = source.length > 0 && source[0] == Native.BINARY_CHUNK;
       byte[] text = binary ? spaced(source) : source;
       return LuaApi.loadBuffer(
@@ -212,8 +215,9 @@ public final class LuaState implements AutoCloseable {
   }
 
   /**
-   * Makes a protected call from within a Java function. An error is returned as a value, and the
-   * hook is restored.
+   * Makes a protected call from within a Java function. On an error, returns false with the error
+   * on the stack. Also resets the Lua hook if raising an error has changed it; see the class
+   * comment.
    */
   boolean protectedCall(long lua, int arguments, int results) {
     boolean before = memory.unbounded(false);
@@ -271,9 +275,9 @@ public final class LuaState implements AutoCloseable {
   private int raise(long lua, LuaError error) {
     raising = true;
     if (++errors % ERRORS_PER_POLL == 0 && interrupt.look()) {
-      // The count hook normally checks whether to abort the script. But each caught error resets
-      // the instruction count, so that hook might never fire. Errors therefore trigger the check
-      // too.
+      // Check here too whether to abort the script. Normally the instruction count hook does that.
+      // But each caught error resets the count, so a script that keeps catching errors might never
+      // trigger the hook.
       stopping = true;
     }
     LuaApi.checkStack(lua, 8);

@@ -182,7 +182,10 @@ public final class LuaValues {
     return (int) toLong(checkNumber(lua, index));
   }
 
-  /** Converts as C does on most CPUs: an out-of-range value becomes {@code Long.MIN_VALUE}. */
+  /**
+   * Converts a double to a long as a C cast does on most CPUs: an out-of-range value becomes {@code
+   * Long.MIN_VALUE}.
+   */
   public static long toLong(double value) {
     return value >= -0x1p63 && value < 0x1p63 ? (long) value : Long.MIN_VALUE;
   }

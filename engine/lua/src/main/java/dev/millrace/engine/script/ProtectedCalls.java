@@ -23,7 +23,7 @@ final class ProtectedCalls {
     LuaApi.pushBoolean(lua, 1);
     LuaApi.insert(lua, 1);
     if (arguments == 0) {
-      // Match Redis's error: its pcall() without arguments tries to call a boolean.
+      // Return the same error as Redis, where pcall() without arguments ends up calling a boolean.
       LuaApi.setTop(lua, 0);
       LuaApi.pushBoolean(lua, 0);
       LuaValues.push(lua, "attempt to call a boolean value");
@@ -58,8 +58,8 @@ final class ProtectedCalls {
         LuaApi.replace(lua, 2);
         return LuaApi.top(lua) - 1;
       }
-      // The error handler runs after the stack has unwound. Scripts cannot tell without the debug
-      // library.
+      // Unlike Lua's own xpcall, run the error handler after the stack has unwound. A script would
+      // need the debug library to notice the difference.
       LuaApi.pushBoolean(lua, 0);
       LuaApi.insert(lua, 1);
       LuaApi.pushValue(lua, 3);

@@ -318,8 +318,8 @@ public final class Sandbox {
   }
 
   /**
-   * Returns the position in {@link #readOnly} of the table at this stack index; -1 if it is not a
-   * proxy.
+   * Looks up the table at the given stack index among the read-only proxies. Returns its position
+   * in {@link #readOnly}, or -1 if it is not a proxy.
    */
   private int numberOf(long lua, int index) {
     if (LuaApi.type(lua, index) != LuaApi.TYPE_TABLE) {

@@ -19,8 +19,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The plugin that runs a server as a Sentinel, without a dataset. Every server instantiates this
- * class to call {@code joins}, so it creates its components only in Sentinel mode.
+ * The plugin that runs a server as a Sentinel, without a dataset.
+ *
+ * <p>Every server instantiates this class, just to ask {@code joins} whether the plugin applies. So
+ * the class creates its components only in Sentinel mode.
  */
 public final class SentinelPart implements ServerPart {
   private @Nullable SystemWorld world;

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * @param password the present {@code http-password}; empty for none
  */
 record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
-  /** The response to a request that is not allowed; empty if it is. */
+  /** Returns the error response if the request is denied; empty if it is allowed. */
   Optional<Response> refusal(HttpHeaders headers) {
     if (isLoopback && !headers.getAll("Host").stream().allMatch(this::isLocal)) {
       return Optional.of(

@@ -22,7 +22,8 @@ record CommandMetrics(
     InfoReply info, Reply histograms, Reply spikes, Reply slowCount, Reply lastSlow)
     implements Metrics.Source {
   /**
-   * The error codes exported as labels. Other codes come from scripts and could reveal key names.
+   * The only error codes that are exported as metric labels. Any other code was chosen by a script,
+   * and could reveal key names.
    */
   private static final Set<String> ERROR_CODES =
       Set.of(

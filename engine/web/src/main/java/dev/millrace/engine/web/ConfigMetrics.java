@@ -23,7 +23,10 @@ record ConfigMetrics(InfoReply info, Reply config) implements Metrics.Source {
           "client-output-buffer-limit",
           "databases");
 
-  /** Empty databases up to this number are exported, so that a dashboard shows 0 and not a gap. */
+  /**
+   * The first 16 databases are exported even if they are empty, so that a dashboard shows 0 instead
+   * of a gap.
+   */
   private static final int EMPTY_DATABASES_MAX = 16;
 
   @Override

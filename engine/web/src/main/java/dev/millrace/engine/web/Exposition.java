@@ -44,8 +44,8 @@ final class Exposition {
   static final int SERIES_MAX = 2000;
 
   /**
-   * The Prometheus metric type. {@code UNTYPED} is for existing metrics whose name or labels break
-   * the conventions of their real type.
+   * The Prometheus metric type. Some established metrics have a name or labels that break the
+   * conventions for their type, so they are exported as {@code UNTYPED}.
    */
   enum MetricType {
     GAUGE,

@@ -166,7 +166,8 @@ final class HttpListener {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-      // A client may close its side after a complete request and still wait for the response.
+      // When the client closes its sending side, close the connection only if the request is
+      // incomplete. After a complete request, the client may still be waiting for the response.
       if (event instanceof ChannelInputShutdownEvent && reading.contains(context.channel())) {
         close(context.channel());
       }

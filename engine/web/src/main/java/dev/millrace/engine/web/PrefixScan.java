@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts the AOF's writes in a time period, grouped by key prefix. Like a transfer to a replica, it
- * protects segments from deletion and verifies them (laws L3, L8).
+ * Counts the writes that the AOF holds for a time period, grouped by key prefix. The scan reads the
+ * AOF in the same way as a transfer to a replica: segments are protected from deletion and verified
+ * (laws L3, L8).
  *
  * <p>Threads: {@link #run} blocks on disk I/O and runs on one thread; any thread may call the rest.
  */
@@ -25,8 +26,8 @@ final class PrefixScan {
   private static final int ROWS = 10;
 
   /**
-   * How many timestamps to read when looking for the next one. Several timestamps can have the same
-   * offset, and this many are enough to get past them.
+   * How many timestamps to read ahead when looking for the first one of a given second. One is not
+   * enough, because several timestamps can have the same offset.
    */
   private static final int NEARBY_MARKS = 16;
 
@@ -76,8 +77,8 @@ final class PrefixScan {
         read(log, first, last, writes);
       }
     }
-    // The result is partial if the AOF lacks the start of the period, because of retention or a
-    // full sync. In that case there is no timestamp from before the period.
+    // If there is no timestamp from before the period, retention or a full sync has removed the
+    // start of the period from the AOF. The result is then marked as partial.
     boolean beginsLater = from > 0 && times.lastBefore(period.from() * 1000) == null;
     return Map.of(
         "partial",
@@ -97,8 +98,8 @@ final class PrefixScan {
     }
     long offset = marks.getFirst().offset();
     if (second * 1000 > nowMillis) {
-      // This second is in the future, so include everything written so far. The newest writes may
-      // lie after the last timestamp.
+      // The requested second is in the future, so use the end of the written data. The last
+      // timestamp would not do, because the newest writes may not have one yet.
       return new Bound(Math.max(offset, written), true);
     }
     long next =

@@ -39,7 +39,7 @@ final class Readiness {
     READS,
     WRITES,
     /**
-     * The server could take over from another server. A rolling update waits for this before it
+     * Ready to take over if another server stops. A rolling update waits for this state before it
      * stops the next server.
      */
     MEMBERSHIP
@@ -57,8 +57,9 @@ final class Readiness {
       return Optional.of("This is a Sentinel or a voter: it holds no data.");
     }
     OwnCommands commands = server.commands();
-    // PING detects MISCONF. Writes are tested with DEL, which is allowed at maxmemory, so that a
-    // full server stays reachable for clients that free memory.
+    // Check whether typical commands would be refused. PING reveals a MISCONF error. DEL stands for
+    // writes, because it is allowed even at maxmemory: a full server must count as ready, or
+    // clients could not reach it to free memory.
     List<String> probes =
         switch (purpose) {
           case READS -> List.of("get", "ping");

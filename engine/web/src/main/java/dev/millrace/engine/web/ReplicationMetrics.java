@@ -89,8 +89,8 @@ record ReplicationMetrics(InfoReply info) implements Metrics.Source {
   }
 
   /**
-   * Returns {@code left_seconds}, with -1 mapped to infinity so that alerts on low values do not
-   * fire.
+   * Returns the replica's {@code left_seconds} from INFO. The special value -1 becomes infinity,
+   * because it would otherwise trigger alerts that watch for low values.
    */
   private static double leftSeconds(InfoReply replica) {
     double seconds = replica.decimal("left_seconds");

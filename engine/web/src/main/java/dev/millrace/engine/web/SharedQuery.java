@@ -8,8 +8,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets concurrent HTTP requests share one read-only executor task, so that at most one is queued
- * (law L7). A shared result is never stale, because no command runs while the task does.
+ * Lets concurrent HTTP requests share one read-only task on the executor, so that at most one such
+ * task is queued (law L7). A request that joins a running task still gets current data, because no
+ * command can run until the task ends.
  *
  * <p>Owned by: http thread.
  */
@@ -19,8 +20,10 @@ final class SharedQuery<T> {
   private final Duration timeout;
 
   /**
-   * The queued task, and the future given to HTTP requests. That future can time out before the
-   * task runs.
+   * One run of the task.
+   *
+   * @param task completes when the executor has run the task
+   * @param result the copy that HTTP requests wait for, which can time out earlier
    */
   private record Attempt<T>(CompletableFuture<T> task, CompletableFuture<T> result) {}
 

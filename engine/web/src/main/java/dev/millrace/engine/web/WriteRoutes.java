@@ -70,9 +70,10 @@ final class WriteRoutes implements AutoCloseable {
   }
 
   /**
-   * Serves {@code /prefixes}: returns the scan's result, or its progress if it takes too long. A
-   * finished scan may be out of date, so it is reused only for a follow-up poll with the {@code
-   * again} parameter.
+   * Serves {@code /prefixes}. Returns the scan's result, or its progress if the scan takes too
+   * long. The client then polls with the {@code again} parameter. Only such a poll gets the result
+   * of a scan that has already finished. Other requests start a new scan, because the old result
+   * may be out of date.
    */
   CompletableFuture<Response> prefixes(Map<String, List<String>> parameters) {
     if (!showsKeyNames.getAsBoolean()) {

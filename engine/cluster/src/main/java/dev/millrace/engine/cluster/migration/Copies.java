@@ -125,11 +125,13 @@ public final class Copies implements AutoCloseable {
   }
 
   /**
-   * Deletes a batch of a slot's keys. Each slot range has one marker key, which identifies its keys
-   * as copies and must therefore be deleted last. The marker key is in the range's lowest slot, so
-   * callers must work from the highest slot down.
+   * Deletes a batch of a slot's keys.
    *
-   * @return whether to call again
+   * <p>Callers must work from the highest slot down. The lowest slot of each range contains the
+   * range's marker key, which must be deleted last. Without the marker, the remaining keys would no
+   * longer be recognized as copies.
+   *
+   * @return true if keys were deleted and the caller should call again
    */
   boolean deleteSome(int slot) {
     if (keyspace.slots().keys(slot) == 0) {

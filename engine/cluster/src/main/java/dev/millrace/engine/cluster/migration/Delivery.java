@@ -149,7 +149,10 @@ final class Delivery {
     }
   }
 
-  /** The migration source's replication offset up to which writes are applied here. Any thread. */
+  /**
+   * Returns how far this node has applied the source's replication stream, as an offset. Any
+   * thread.
+   */
   long offset() {
     if (left.get() > 0) {
       submit();

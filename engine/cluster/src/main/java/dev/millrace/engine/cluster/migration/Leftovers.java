@@ -22,8 +22,9 @@ final class Leftovers {
   private final Executor executor;
 
   /**
-   * The slots for which this node has requested confirmation that the owner will keep them. A
-   * confirmed slot is also added to {@link #certain}, and its leftover keys may then be deleted.
+   * Before it deletes a slot's leftover keys, this node asks for confirmation that the owner will
+   * keep the slot. This set holds the slots that it has asked about. Once confirmed, a slot is also
+   * added to {@link #certain}.
    */
   private final BitSet asked = new BitSet();
 
@@ -62,8 +63,8 @@ final class Leftovers {
   }
 
   /**
-   * Exempts the slots that this node now owns from the cleanup, by deleting the keys that mark them
-   * as {@link Copies}.
+   * Keeps the keys of any slots that this node has come to own. Deletes only their marker keys, so
+   * that the data no longer counts as {@link Copies}.
    */
   private void unmarkOwnedSlots(BitSet left) {
     BitSet ours = cluster.slots().of(cluster.nodes().self());

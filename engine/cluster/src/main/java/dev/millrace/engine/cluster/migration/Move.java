@@ -34,14 +34,15 @@ final class Move implements Runnable {
   private static final long CLAIM_MILLIS = PAUSE_MILLIS / 2;
 
   /**
-   * Before it asks the source to pause writes, this node must reach the source's current offset
-   * within this time. The test ensures that the pause will be short.
+   * The limit for a catch-up test. This node reads the source's current offset, and times how long
+   * it takes to reach that offset. It requests the write pause only if it was this fast, so that
+   * the pause will be short.
    */
   private static final long CLOSE_MILLIS = 20;
 
   /**
-   * Before this node asks the source to pause writes, its own replicas must acknowledge the
-   * imported data within this time.
+   * How long this node waits for its own replicas to acknowledge the imported data. If they take
+   * longer, it does not ask the source to pause writes yet.
    */
   private static final long REPLICAS_MILLIS = PAUSE_MILLIS / 4;
 
@@ -320,9 +321,11 @@ final class Move implements Runnable {
   }
 
   /**
-   * Keeps extending the write pause on the source, until it is decided which node owns the slots.
-   * Returns the time until which the source certainly accepts no writes. A late extension does not
-   * advance that time, because the pause may have expired in between.
+   * Keeps extending the source's write pause until it is decided which node owns the slots.
+   *
+   * <p>Returns the time until which the pause is certain to last without a gap. An extension counts
+   * only if the source confirms it before the previous pause ends. Otherwise the source may have
+   * accepted writes in between.
    */
   private long keepPaused(CompletableFuture<Outcome> decided, SourceQuestions asked, long until)
       throws InterruptedException {

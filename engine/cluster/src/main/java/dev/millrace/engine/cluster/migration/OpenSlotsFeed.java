@@ -112,9 +112,12 @@ public final class OpenSlotsFeed {
   }
 
   /**
-   * Handles a PING that carries a slot state ({@link #MESSAGES}). A replica applies the state. A
-   * master runs such a PING itself in order to send a state, and propagates it like a write. Inside
-   * a transaction, the state thus keeps its place among the other writes.
+   * Handles a PING that carries a slot state ({@link #MESSAGES}). On a replica, this applies the
+   * state.
+   *
+   * <p>A master sends a state by running such a PING locally, and this method then propagates the
+   * PING like a write. As a result, the state stays in order with the other writes of a
+   * transaction.
    */
   public void ping(Call call) {
     if (sending) {
@@ -143,8 +146,8 @@ public final class OpenSlotsFeed {
         IntStream.range(2, call.argc()).mapToObj(call::text).collect(Collectors.joining(" "));
     LinkStatus link = server.role().link();
     if (link == null) {
-      // The command is being replayed from the AOF, so it may come from an earlier master. Use it
-      // to remove an import that has ended, but never to add one.
+      // The command is being replayed from the AOF, so it may come from an earlier master. If it
+      // reports the end of an import, stop tracking that import. Ignore the start of an import.
       cluster.masterImports().removeIfEnded(arguments);
     } else {
       noteFullSync(link);

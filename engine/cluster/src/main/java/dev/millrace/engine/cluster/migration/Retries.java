@@ -39,7 +39,7 @@ final class Retries {
   }
 
   /**
-   * Returns why the import fails, or null if it continues.
+   * Returns the reason to give up on the import, or null to keep trying.
    *
    * @param copies how many full syncs were started
    */

@@ -58,8 +58,8 @@ final class SourceQuestions implements AutoCloseable {
   }
 
   /**
-   * Asks for the source's replication offset. Do not call while writes are paused, because the
-   * request would resume them.
+   * Asks for the source's replication offset. Do not call this during the write pause: the query is
+   * a HOLD for 0 ms, which also ends the pause.
    */
   long offset() throws IOException {
     OptionalLong offset = askMillrace(hold(0));

@@ -5,15 +5,18 @@ import dev.millrace.engine.following.ConfiguredLink;
 import dev.millrace.engine.net.SocketLayer;
 
 /**
- * Settings for the replication link to a slot migration's source. Unlike a replica's link, it never
- * uses {@code sync-less} to skip the RDB. Any thread.
+ * Settings for the replication link to the source of a slot migration. This link ignores {@code
+ * sync-less}, because an import always needs the source's RDB. Any thread.
  */
 final class SourceSettings extends ConfiguredLink {
   SourceSettings(Config config, SocketLayer layer) {
     super(config, layer);
   }
 
-  /** Announces no port, or the source would later list this node as an absent replica. */
+  /**
+   * Returns 0, so that no port is announced. With a port, the source would take this node for a
+   * real replica, and list it as absent after the import.
+   */
   @Override
   public int listeningPort() {
     return 0;

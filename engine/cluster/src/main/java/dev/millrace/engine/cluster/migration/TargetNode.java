@@ -249,9 +249,11 @@ final class TargetNode {
   }
 
   /**
-   * Saves nodes.conf before the slot handoff, and waits until the save has ended. The handoff saves
-   * the file again while clients are paused, so that second save must be fast. This first save
-   * takes the delay caused by the import's pending disk writes.
+   * Saves nodes.conf and waits for the save to finish. This is done before the slot handoff to keep
+   * the write pause short.
+   *
+   * <p>The first save after an import is slow, because it waits behind the import's pending disk
+   * writes. The handoff's own save, which happens while clients are paused, is then fast.
    */
   void saveNodeFile() {
     CompletableFuture<Void> saved = new CompletableFuture<>();

@@ -15,8 +15,8 @@ final class AbandonedSlots {
   private final BitSet abandoned = new BitSet();
 
   /**
-   * The slots that may be abandoned. Their owners have not claimed them since {@link
-   * #doubtedMillis}.
+   * The slots that are suspected of being abandoned: their owners have not claimed them since
+   * {@link #doubtedMillis}.
    */
   private final BitSet doubted = new BitSet();
 
@@ -49,8 +49,9 @@ final class AbandonedSlots {
   BitSet disowned() {
     BitSet disowned = slots.unclaimed();
     for (int slot = disowned.nextSetBit(0); slot >= 0; slot = disowned.nextSetBit(slot + 1)) {
-      // Leave out the slots that this node is importing. For such a slot, this node accepts claims
-      // only from the migration source, so it would not notice a new owner.
+      // Leave out slots in the IMPORTING state, which can look abandoned when they are not. For
+      // such a slot, this node accepts claims only from the migration source, so it would not
+      // notice a new owner.
       disowned.set(slot, slots.comingFrom(slot) == null);
     }
     for (Node node : nodes.all()) {

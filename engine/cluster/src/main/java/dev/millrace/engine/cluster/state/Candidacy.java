@@ -148,7 +148,8 @@ final class Candidacy {
 
   private boolean isFreshEnough() {
     long factor = settings.replicaValidityFactor();
-    // The node timeout is subtracted below, because failure detection takes that long.
+    // Detecting the master's failure takes one node timeout. That time does not count towards the
+    // limit, so it is subtracted from the age below.
     long age = Math.max(host.silenceOfMaster(), host.ageOfData());
     long limit = settings.replicaPingPeriod() + settings.nodeTimeout() * factor;
     if (factor == 0 || age - settings.nodeTimeout() <= limit) {
@@ -180,7 +181,9 @@ final class Candidacy {
     }
   }
 
-  /** Extends the delay if more siblings have since reported a greater offset. */
+  /**
+   * Postpones the election further if more sibling replicas are now known to be ahead of this one.
+   */
   private void updateRank() {
     int present = rank();
     if (present > rank) {
@@ -204,7 +207,8 @@ final class Candidacy {
   private void askForVotes() {
     known.currentEpoch++;
     epoch = known.currentEpoch;
-    // Record a vote for this node, so that it cannot vote again in this epoch once promoted.
+    // Count the candidacy as this node's vote in the epoch. Otherwise, once promoted, it could vote
+    // for another candidate in the same epoch.
     known.lastVoteEpoch = epoch;
     needed = known.majority();
     stage = Stage.ASKED;

@@ -98,8 +98,8 @@ public final class Changes {
   /** Forgets a node and ignores gossip about it for {@code cluster-blacklist-ttl}. */
   public void forget(String id) {
     if (known.nodes.find(id) == null && known.nodes.isForgotten(id)) {
-      // A tool may send CLUSTER FORGET to every node, and gossip can bring the news here first. The
-      // node is then already forgotten, so report success.
+      // The node is already forgotten, so report success. This happens when a tool sends CLUSTER
+      // FORGET to every node, and another node's gossip arrives here before the command.
       return;
     }
     Node node = known.nodes.require(id, "Unknown node ");
@@ -173,8 +173,8 @@ public final class Changes {
   }
 
   /**
-   * Takes over the slots of {@code former} without an election. Call this when this node is a
-   * master that owns no slots but already has their keys.
+   * Takes over the slots of the given master without an election. This node must be a master
+   * without slots, and must already have the other master's keys.
    */
   public void succeed(Node former) {
     roles.follow(former);

@@ -86,8 +86,9 @@ final class Claims {
   }
 
   /**
-   * Becomes a replica of the given master if that node has replaced this shard's master. Otherwise
-   * drops the keys of the lost slots.
+   * Reacts after the given master has taken over slots. If it has replaced this shard's master,
+   * this node becomes its replica. Otherwise this node drops the keys of the slots that it has
+   * lost.
    */
   private void settle(Node master, BitSet claimed, BitSet taken, BitSet lost) {
     boolean replaced =

@@ -180,8 +180,9 @@ public final class Cluster {
     switch (packet.type()) {
       case PING -> sender.answer(link);
       case PUBLISH, PUBLISH_TO_SHARD -> packetHandler.take(link, packet);
-      // Ignore the request. A reply now would report a replication offset that lacks the script's
-      // writes. A reply after the script would come too late, because the replica times out.
+      // Ignore a manual failover request. Replying now would report an offset that does not include
+      // the script's writes. Replying after the script would be too late, because the replica times
+      // out.
       case HANDOVER -> LOG.warn("Ignoring a manual failover request: a script is busy");
       default -> {
         return false;
@@ -289,9 +290,11 @@ public final class Cluster {
   }
 
   /**
-   * Runs a callback once the given master's shard would keep its slots even after a crash. The
-   * callback also runs if that node stops being a master or changes its config epoch. The caller
-   * must therefore check again who owns the slots.
+   * Runs a callback once it is certain that the given master's shard will keep its slots, even if
+   * that master crashes.
+   *
+   * <p>The callback also runs if the master loses its role or changes its config epoch. So the
+   * callback must check who owns the slots now.
    */
   public void whenCertain(Node owner, Runnable then) {
     witnesses.ask(owner, then);

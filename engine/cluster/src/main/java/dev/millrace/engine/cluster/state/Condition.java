@@ -129,8 +129,9 @@ final class Condition {
         return false;
       }
     }
-    // At startup, also require that every slot is still claimed by its recorded owner. This node
-    // may have been restored from a backup, and an unclaimed slot may turn out to be abandoned.
+    // At startup, do not report ok while any slot is unclaimed by its recorded owner. This node's
+    // slot table may have been restored from a backup, so it is possible that no master serves that
+    // slot.
     return state != State.STARTING || known.abandonedSlots.disowned().isEmpty();
   }
 }

@@ -63,7 +63,10 @@ final class DurableState {
     }
   }
 
-  /** Sends a packet once all {@link #promised} changes are on disk; false if the queue is full. */
+  /**
+   * Sends a packet once every change recorded by {@link #promised} is on disk. If too much is
+   * already waiting, drops the packet and returns false.
+   */
   boolean sendWhenKept(Link link, byte[] packet, long bytesMax) {
     if (!writer.isSaved(lastPromise)) {
       if (held.size() >= HELD_MAX || heldBytes > bytesMax) {

@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Confirms that a node has processed a message by following it with a PING. The PONG implies that
- * all earlier packets on that link were processed.
+ * Finds out when another node has processed a message. To do so, this class sends a PING right
+ * after the message. The packets of a link are processed in order, so the PONG confirms the message
+ * too.
  */
 final class Echoes {
   /** A pending confirmation: the node, the link and the sequence number of the PING. */
@@ -45,8 +46,9 @@ final class Echoes {
   /**
    * Sends a message to a node and runs a callback once the node has processed it.
    *
-   * @param tell sends the message; runs again on a new link if the old one is lost before the reply
-   * @param then not run if the node is forgotten first
+   * @param tell the action that sends the message; it is repeated on a new link if the link breaks
+   *     before the reply
+   * @param then the callback; it is dropped if the node is removed from the cluster first
    */
   void await(Node node, Runnable tell, Runnable then) {
     Awaited one = new Awaited(node, tell, then);

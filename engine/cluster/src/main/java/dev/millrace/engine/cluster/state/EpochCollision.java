@@ -5,13 +5,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resolves config epoch collisions: of two masters with the same epoch, the one with the smaller
+ * Resolves config epoch collisions. If two masters have the same epoch, the one with the smaller
  * node ID takes a new epoch. Otherwise a slot claimed by both would have no clear owner.
  *
- * <p>A new epoch is dangerous if this master has been replaced without knowing it. It would win its
- * slots back, and its successor's writes would be lost. So a master with replicas first pings a
- * majority of the masters twice. Any master that knows of a successor sends an UPDATE between its
- * two replies.
+ * <p>This master may have been replaced by a replica without knowing it. With a new epoch it would
+ * win its slots back, and the successor's writes would be lost. So a master with replicas first
+ * checks for a successor, by pinging a majority of the masters twice. A master that knows of a
+ * successor sends an UPDATE after its first PONG. Once the second PONG arrives, any such UPDATE has
+ * arrived too.
  */
 final class EpochCollision {
   private static final Logger LOG = LoggerFactory.getLogger(EpochCollision.class);
@@ -55,8 +56,8 @@ final class EpochCollision {
     if (!mustYieldTo(current.other) || current.other.configEpoch != known.self().configEpoch) {
       attempt = null;
     } else if (world.now() - current.startMillis > settings.nodeTimeout()) {
-      // Abandon this attempt, because a failover may have happened since the first replies. The
-      // other master's next packet starts a new attempt.
+      // The check for a successor has taken too long: a failover may have happened since the first
+      // replies. Give up, and start over when the colliding master sends its next packet.
       attempt = null;
     } else if (isConfirmed(current)) {
       resolve(current.other);

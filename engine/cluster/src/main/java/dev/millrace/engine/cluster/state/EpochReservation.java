@@ -22,16 +22,16 @@ final class EpochReservation {
   }
 
   /**
-   * Returns the second reserved epoch. The source takes it if the write pause expires. It outranks
-   * the target's claim, so the source keeps the slots.
+   * Returns the second reserved epoch, which the source adopts if its write pause expires. This
+   * epoch is greater than the one in the target's claim, so the source keeps the slots.
    */
   static long fence(long claim) {
     return claim + 1;
   }
 
   /**
-   * Returns the third reserved epoch. The target takes it if the source has failed. It outranks
-   * {@link #fence}, so the target keeps the slots even if the source returns.
+   * Returns the third reserved epoch, which the target adopts if the source has failed. This epoch
+   * is greater than {@link #fence}, so the target keeps the slots even if the source comes back.
    */
   static long override(long claim) {
     return claim + 2;

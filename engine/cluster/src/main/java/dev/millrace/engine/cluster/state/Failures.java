@@ -42,12 +42,12 @@ final class Failures {
   }
 
   /**
-   * Handles a node whose address now belongs to another node. The node is first marked PFAIL. After
-   * the node timeout it is marked FAIL even without a quorum, because Redis peers send no failure
-   * reports about such a node.
+   * Handles a node whose address now belongs to another node. The missing node is first marked
+   * PFAIL. After the node timeout it is marked FAIL without waiting for failure reports, because
+   * Redis peers send none in this case.
    *
-   * <p>The delay is deliberate. Valkey marks the node FAIL at once, so there a single outdated
-   * nodes.conf can cause the failover of a healthy master.
+   * <p>The delay is deliberate. Valkey marks the node FAIL at once, which lets a single outdated
+   * nodes.conf cause the failover of a healthy master.
    *
    * @param millis how long the node has been missing
    */

@@ -18,7 +18,8 @@ final class FirstSync {
   void check(Node master, long ownOffset) {
     Link link = master.to();
     if (link != null && link.answers > 0) {
-      // Never raise the target offset, so that a replica with a constant lag still reaches it.
+      // Aim for the lowest offset that the master has reported. A replica with a constant lag would
+      // never reach the master's latest offset.
       targetOffset = Math.min(targetOffset, master.offset);
       isDone |= ownOffset >= targetOffset;
     }

@@ -149,7 +149,10 @@ public final class Handoffs {
     return reservation.claim;
   }
 
-  /** Whether there is an unused epoch reservation that a majority of the masters has seen. */
+  /**
+   * Whether the epochs for the next slot handoff are reserved, and a majority of the masters has
+   * seen them.
+   */
   public boolean hasEpochs() {
     return reservation != null && reservation.isGranted();
   }

@@ -32,9 +32,9 @@ final class Handover {
   private static final long GRACE_MILLIS = 1_000;
 
   /**
-   * How long the replica relies on a reply which says that the master is paused. The master could
-   * restart right after replying, but then refuses writes for two seconds. This value must stay
-   * below that.
+   * After the master confirms its write pause, the replica relies on the pause for this long. A
+   * restart of the master would end the pause, but a restarted master refuses writes for two
+   * seconds. So this value must stay below two seconds.
    */
   private static final long FRESH_MILLIS = 1_800;
 

@@ -21,7 +21,10 @@ public interface Host {
   /** The reason why this replica is not ready for a planned failover, or null if it is ready. */
   @Nullable String handoverObstacle();
 
-  /** Whether this replica's dataset matches its offset and can be served in full. */
+  /**
+   * Whether this replica's data is fit for a promotion: the dataset is complete and matches the
+   * replication offset.
+   */
   boolean mayBePromoted();
 
   /** Whether this replica is connected to its current master and applies its stream. */

@@ -18,8 +18,9 @@ final class Knowledge {
   final MasterImports masterImports = new MasterImports();
 
   /**
-   * True while a slot import awaits confirmation. This node must not raise its epoch meanwhile,
-   * because that would defeat the fencing in {@link Handoffs}.
+   * True while this node has claimed imported slots with a reserved epoch and awaits the outcome.
+   * It must not raise its epoch meanwhile, or the source could no longer overrule a late claim (see
+   * {@link Handoffs}).
    */
   boolean hasReservedEpoch;
 

@@ -9,9 +9,10 @@ import org.slf4j.LoggerFactory;
  * Tracks whether this replica has synced with its master, and whether the master has since lost
  * data.
  *
- * <p>A replica can be ahead of its master for two reasons. Either the master lost data in a
- * restart, or a failover discarded writes and the replica must roll back. Only a failover raises
- * the config epoch, so nodes.conf stores the master's config epoch as of the last sync.
+ * <p>A replica can be ahead of its master for two reasons. If the master lost data in a restart,
+ * the replica must keep its data. If a failover discarded writes, the replica must roll back. The
+ * two cases differ in that a failover raises the master's config epoch. To tell them apart, the
+ * replica stores in nodes.conf which epoch the master had at the last sync.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,19 +29,22 @@ public final class MasterData {
      * replica's, but the data differs.
      */
     DIVERGED,
-    /** The master has an unrelated replication history and few keys. */
+    /**
+     * The master appears to have restarted without its data: it has an unrelated replication
+     * history and few keys.
+     */
     EMPTIED
   }
 
   /**
-   * Whether the master knows that it was promoted. A restart with an old nodes.conf makes it
-   * forget.
+   * Whether this replica's master knows that it is a master. If it restarts with a nodes.conf from
+   * before its promotion, it believes that it is still a replica.
    */
   private enum Promotion {
     REMEMBERED,
     /**
-     * The master's last packet says that it is a replica. That may just be a delayed packet from
-     * before its promotion.
+     * The master described itself as a replica in its last packet. This is not proof yet, because
+     * the packet may have been sent before the promotion and delayed.
      */
     DOUBTED,
     FORGOTTEN
@@ -113,9 +117,11 @@ public final class MasterData {
   }
 
   /**
-   * Whether this replica has the newest data in its shard. This matters after the whole shard was
-   * restored, when no replica has synced yet. The result is false until every node of the shard has
-   * reported its offset. A node that is down may have newer data, which an election would discard.
+   * Whether this replica has the newest data in its shard. This decides who takes over after the
+   * whole shard was restored from backups, when no replica has synced yet.
+   *
+   * <p>Returns false until every node of the shard has reported its offset. A node that is down may
+   * have newer data, and electing this replica would discard that data.
    */
   private boolean hasNewestData() {
     Node self = nodes.self();
@@ -128,7 +134,8 @@ public final class MasterData {
   }
 
   /**
-   * Whether a node is in this shard, even if it still reports its role from before the failover.
+   * Whether a node belongs to this shard. This includes a restored node that still names this node
+   * as its master.
    */
   private boolean isOfThisShard(Node node) {
     return node.master() == nodes.self() || node.shardId().equals(nodes.self().shardId());
@@ -144,9 +151,9 @@ public final class MasterData {
   /**
    * Whether the master has lost data that this replica must keep.
    *
-   * <p>The result can be a false positive if this replica has missed a failover. That is harmless,
-   * because the replica wins no votes with its old epoch. The result is corrected once the replica
-   * learns the new epoch.
+   * <p>If this replica has missed a failover, the result can wrongly be true until the replica
+   * learns the new epoch. The mistake is harmless, because the replica cannot win an election with
+   * its old epoch.
    */
   boolean isLostByMaster() {
     Node master = nodes.self().master();
@@ -168,11 +175,15 @@ public final class MasterData {
     return isDue;
   }
 
-  /** Records the result of checking the master's data, and returns whether to refuse the sync. */
+  /**
+   * Records the result of comparing the master's data with the local data. Returns true if the
+   * master has lost data, so that this replica must refuse to sync.
+   */
   public boolean checked(String masterId, Finding found) {
     Node master = nodes.self().master();
     boolean wasLost = isLostByMaster();
-    // Never overwrite EMPTIED. The master may get many new keys, but its old data is still lost.
+    // Once the finding is EMPTIED, keep it. Clients may fill the master with new keys so that it no
+    // longer looks empty, but its old data is still lost.
     if (syncedEpoch.isPresent()
         && finding != Finding.EMPTIED
         && master != null
@@ -189,17 +200,19 @@ public final class MasterData {
   }
 
   /**
-   * Whether the master reports being a replica, in which case its data may be older than the local
-   * data.
+   * Whether this node's master describes itself as a replica. Such a master may have older data
+   * than this node.
    */
   public boolean isMasterInDoubt() {
     return promotion != Promotion.REMEMBERED || nodes.self().shard().isReplica();
   }
 
   /**
-   * Whether the master may have moved to another shard. A move would explain why the master has an
-   * unrelated replication history. Only the cluster bus reveals a move, and the replication link
-   * may connect first. So a move also counts as possible until the master's first bus packet
+   * Whether the master may have moved to another shard. If so, an unrelated replication history on
+   * the master does not prove that it has lost data.
+   *
+   * <p>This node learns of a move only through the cluster bus, and the replication link may
+   * connect before the bus does. So the result is also true until the master's first bus packet
    * arrives.
    */
   public boolean mayHaveLeftShard() {
@@ -208,9 +221,11 @@ public final class MasterData {
 
   /**
    * Whether this replica has keys in slots that its master has abandoned. Those keys may exist
-   * nowhere else. The master has either become a replica or now serves other slots. This happens
-   * when a promoted node restarts with an old nodes.conf and follows its former master into another
-   * shard.
+   * nowhere else.
+   *
+   * <p>A master abandons its slots by becoming a replica or by serving other slots instead. For
+   * example, it restarts with a nodes.conf from before its promotion, and so follows its former
+   * master, which has since moved to another shard.
    */
   boolean hasOrphanedKeys() {
     Node master = nodes.self().master();

@@ -14,8 +14,9 @@ import java.util.regex.Pattern;
  * keys reach the replica as ordinary writes. If the replica is promoted mid-import, it must delete
  * this partial copy.
  *
- * <p>Only imports that the master has announced are tracked. Keys in other unowned slots may have
- * arrived by MIGRATE, which a Redis master does not announce. Such keys exist nowhere else.
+ * <p>The replica deletes keys only for imports that the master has announced. It cannot simply
+ * empty every slot that it does not own. Keys may also have arrived by MIGRATE, which a Redis
+ * master does not announce, and those keys exist in no other shard.
  *
  * <p>The tracked imports are restored from nodes.conf after a restart, and from the master's RDB
  * after a full sync.

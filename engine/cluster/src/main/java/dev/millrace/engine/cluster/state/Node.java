@@ -52,8 +52,8 @@ public final class Node {
   long offset;
 
   /**
-   * True if the node was promoted and owns slots, but its last packet reported its old replica
-   * role.
+   * True if the node is recorded as a master with slots, but described itself as a replica in its
+   * last packet. It may have restarted with a nodes.conf from before its promotion.
    */
   boolean deniesPromotion;
 

@@ -19,7 +19,8 @@ public final class Nodes {
   // Maps each forgotten node's ID to the time until which gossip must not add the node again.
   private final Map<String, Long> forgotten = new HashMap<>();
 
-  // Maps each readmitted node's ID to the time until which gossiped bans on the node are ignored.
+  // The nodes that were forgotten and then added again by CLUSTER MEET, by ID. Peers may still
+  // gossip that such a node is forgotten. That gossip is ignored until the time stored here.
   private final Map<String, Long> readmitted = new HashMap<>();
   private @Nullable Node self;
 

@@ -32,9 +32,11 @@ public final class NodesText {
 
   /**
    * The prefix of the nodes.conf variables that list unclaimed slots. A slot is unclaimed if its
-   * recorded owner has stopped announcing it. Without this list, a restarted node would assume that
-   * the recorded owner still claims the slot, under its newer epoch. The node would then send a
-   * wrong UPDATE to the real owner.
+   * recorded owner has stopped announcing it.
+   *
+   * <p>The list must survive a restart. Otherwise this node would assume that the old owner still
+   * claims the slot, with whatever epoch that owner has now. It could then send an UPDATE that
+   * wrongly takes the slot from the real owner.
    */
   private static final String UNCLAIMED = "unclaimed:";
 

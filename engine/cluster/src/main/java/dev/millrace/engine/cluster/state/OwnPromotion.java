@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnPromotion {
   /**
-   * How long this node waits before it resumes the master role. The packets that name it as the
-   * master may just be delayed packets from before a role change.
+   * How long this node waits before it resumes the master role. It does not act on the first packet
+   * that names it as the master, because that packet may have been sent before a role change and
+   * delayed.
    */
   private static final long DOUBT_MILLIS = 3_000;
 
@@ -71,8 +72,9 @@ final class OwnPromotion {
   }
 
   /**
-   * Returns the master role to resume, or null if that is not safe yet. All other nodes of the
-   * shard must follow this node, and none may have a greater offset.
+   * Returns the config epoch and slots with which this node may become the master again, or null if
+   * that is not safe yet. It is safe once all other nodes of the shard follow this node and none
+   * has a greater offset.
    */
   @Nullable Role toResume(long ownOffset, long nowMillis) {
     Node self = nodes.self();

@@ -124,12 +124,13 @@ final class PacketHandler {
   private void noteProgress(Node from, Link link, Packet packet) {
     Header header = packet.header();
     known.heardOf(header.currentEpoch());
-    // Record the sender's newer config epoch, unless that epoch comes from a promotion that this
-    // node has forgotten (see OwnPromotion). In that case the former master must stay the owner in
-    // the local slot table until the roles are resolved.
+    // Record the sender's newer config epoch. Skip this if the sender is telling this node about a
+    // promotion that this node has forgotten (see OwnPromotion). The local slot table must then
+    // keep the former master as the owner until the roles are resolved.
     if (header.configEpoch() > from.configEpoch && !known.ownPromotion.isToldBy(from)) {
-      // The sender may just have become a replica, and a replica sends its master's epoch. Record
-      // the new role first, or that epoch would apply to the slots that the sender used to own.
+      // Record the sender's role before its epoch. If the sender has just become a replica, the
+      // epoch in the header is its master's. That epoch must not apply to the slots that the sender
+      // used to own.
       if (!header.master().isEmpty()) {
         followSuccessor(from, header);
         takeRole(from, header);
@@ -146,9 +147,11 @@ final class PacketHandler {
   }
 
   /**
-   * Handles a packet in which this node's master says that it now follows one of its own replicas.
-   * That replica is recorded as the new master at once. Its own announcement may never come,
-   * because it may have restarted with a nodes.conf from before its promotion.
+   * Detects a failover from a packet of the old master: this node's master says that it now follows
+   * one of its own replicas. That successor is recorded as the new master at once.
+   *
+   * <p>Waiting for the successor's own announcement could take forever, because it may have
+   * restarted with a nodes.conf from before its promotion.
    */
   private void followSuccessor(Node from, Header header) {
     Node successor = known.nodes.find(header.master());
@@ -253,8 +256,9 @@ final class PacketHandler {
       from.shardId(shardId);
       durable.changed();
     }
-    // Keep the stored profile if the peer has left out its extensions. A peer newer than Redis 7.0
-    // does that after a restart, until it hears from this node.
+    // If the packet has no extensions, keep the names and addresses that the peer announced
+    // earlier. After a restart, a peer newer than Redis 7.0 omits its extensions until it hears
+    // from this node.
     boolean isWithheld = shardId.isEmpty() && extensions.dialect() != Dialect.REDIS_7_0;
     if (!isWithheld && !from.profile().equals(extensions.profile())) {
       from.profile(extensions.profile());
@@ -278,14 +282,20 @@ final class PacketHandler {
     }
   }
 
-  /** Starts a handshake with the unknown sender of a MEET. Its reply will supply its ID. */
+  /**
+   * Starts a handshake with the unknown sender of a MEET. The new node has a random ID until its
+   * reply supplies the real one.
+   */
   private void meet(Link link, Header header) {
     Node stranger = new Node(RandomId.next(world), EnumSet.of(NodeFlag.HANDSHAKE), world.now());
     stranger.address(Addresses.ofSender(link, header));
     known.nodes.add(stranger);
   }
 
-  /** Gives a node in handshake its real ID. Returns false if the link has been closed instead. */
+  /**
+   * Completes a pending handshake by replacing the node's temporary ID with its real ID. Returns
+   * false if the link is closed, as happens when the node turns out to be known already.
+   */
   private boolean completeHandshake(Link link, @Nullable Node from, Header header) {
     Node asked = link.node();
     if (asked == null || asked.isKnown()) {
@@ -325,15 +335,15 @@ final class PacketHandler {
       }
       deciders.claims.correct(from, header.configEpoch(), header.slots());
     } else if (owner == from) {
-      // Ignore a claim with an older epoch, because the packet may have been delayed. Make an
-      // exception if the slots are abandoned: the master may have been restored from a backup, and
-      // would then never send a newer epoch.
+      // Ignore a claim whose epoch is older than the sender's recorded epoch, because the packet
+      // may have been delayed. But accept it if the sender's slots count as abandoned. The sender
+      // may have been restored from a backup, and would then never send a newer epoch.
       if (header.configEpoch() == from.configEpoch || known.abandonedSlots.hasAnyOf(from)) {
         known.slots.claimedAll(from);
       }
     } else if (owner.hasSlots() && header.configEpoch() < owner.configEpoch) {
-      // This replica got an outdated config epoch from a master that was restored from old data. It
-      // would win no votes with that epoch, so send it an UPDATE.
+      // The sender is a replica with an outdated config epoch, which it got from a master that was
+      // restored from old data. It could not win an election with that epoch, so send it an UPDATE.
       sender.correct(from, owner);
     }
     if (header.configEpoch() == self.configEpoch) {

@@ -12,7 +12,10 @@ import org.slf4j.LoggerFactory;
 final class ReplicaMigration {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaMigration.class);
 
-  /** Gives the siblings of a newly promoted replica time to attach to it. */
+  /**
+   * How long a master must be without replicas before a replica migrates to it. After a failover,
+   * this gives the shard's other replicas time to attach to the new master.
+   */
   private static final long ORPHANED_MILLIS = 5_000;
 
   private static final int DONOR_REPLICAS_MIN = 2;

@@ -16,14 +16,14 @@ final class RestoredPeers {
   private RestoredPeers() {}
 
   /**
-   * Whether a master says that it is a replica, although no failover has replaced it. The caller
-   * must not accept that role. The slots would be left without an owner, and no replica could be
-   * elected to serve them.
+   * Whether a master describes itself as a replica, although no failover has replaced it. The
+   * caller must then keep it recorded as a master. Otherwise its slots would have no owner, and no
+   * replica could be elected to serve them.
    *
-   * <p>A real failover looks different. The sender then has a greater config epoch, and is already
-   * recorded as a replica without slots.
+   * <p>A real failover does not trigger this check. In that case the sender has a greater config
+   * epoch, and is already recorded as a replica without slots.
    *
-   * @param followed the master that the header names, if it is known
+   * @param followed the node that the sender names as its master; null if unknown
    */
   static boolean deniesPromotion(Node from, Header header, @Nullable Node followed) {
     if (header.master().isEmpty() || !from.hasSlots()) {
@@ -32,8 +32,8 @@ final class RestoredPeers {
     if (followed != null && followed.master() == from) {
       return true;
     }
-    // Following a node of another shard is legitimate: a master does that after it has given away
-    // its last slots.
+    // It is normal for a master to become a replica in another shard after giving away its last
+    // slots. So only a role change within the same shard is suspect.
     boolean isSameShard = followed == null || followed.shardId().equals(from.shardId());
     return isSameShard && forgottenSlots(from, header) > 0;
   }
@@ -50,9 +50,9 @@ final class RestoredPeers {
   }
 
   /**
-   * Logs a warning if a master has restarted with an old nodes.conf. Call this only for a link's
-   * first packet. A later packet can look outdated merely because a packet on the peer's other link
-   * has overtaken it.
+   * Logs a warning if a master has restarted with an old nodes.conf. Call this only for the first
+   * packet of a link. Later packets could cause a false alarm: each peer has two links, so a newer
+   * packet on one can overtake an older packet on the other.
    */
   static void check(Node from, Header header) {
     int slots = forgottenSlots(from, header);
@@ -79,9 +79,10 @@ final class RestoredPeers {
     if (header.master().isEmpty()) {
       forgotten.andNot(header.slots());
     } else {
-      // The sender says that it is a replica, so the header lists its master's slots. Count only
-      // those that are recorded as the sender's own. If there are none, the sender may simply have
-      // given its slots away and followed a master with a lower epoch.
+      // The sender describes itself as a replica, so the header lists its master's slots. Any of
+      // those that are recorded here as the sender's own count as forgotten. Without such an
+      // overlap nothing need be wrong: the sender may have given its slots away and followed a
+      // master with a lower epoch.
       forgotten.and(header.slots());
     }
     return forgotten.cardinality();

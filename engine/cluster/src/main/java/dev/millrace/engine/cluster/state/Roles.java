@@ -90,8 +90,9 @@ final class Roles {
   }
 
   /**
-   * Checks the replication target. Switches to the master's master if the master has become a
-   * replica, and starts replicating once the master's address is known.
+   * Makes sure that this replica replicates from the right node. If its master has become a replica
+   * of another node, it follows that node instead. If replication has not started yet, it starts
+   * once the master's address is known.
    */
   void lookAtMaster() {
     Node master = known.self().master();
@@ -159,7 +160,10 @@ final class Roles {
     handover.end();
   }
 
-  /** Runs once the promotion is on disk: writes would be lost if a crash reverted the role. */
+  /**
+   * Starts accepting writes. This runs only once the promotion is saved in nodes.conf. Otherwise a
+   * crash could turn this node back into a replica, and the writes would be lost.
+   */
   private void acceptWrites() {
     if (known.self().isMaster()) {
       host.promote();

@@ -4,9 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Pings nodes and tracks which of them have replied. Only PINGs sent by this object count, so a
- * reply is always newer than the object. A reply also proves that the node has seen the epoch that
- * was current when the object was created.
+ * One round of PINGs, which tracks the nodes that have replied. Replies to earlier PINGs do not
+ * count. A reply therefore proves that the node was up after the round began, and has seen the
+ * epoch that was current then.
  */
 final class RollCall {
   private record Ping(Link link, long number) {}

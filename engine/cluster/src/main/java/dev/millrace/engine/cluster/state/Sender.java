@@ -131,8 +131,8 @@ final class Sender {
   }
 
   /**
-   * Sends an UPDATE that tells {@code mistaken} the current slots and config epoch of {@code
-   * owner}.
+   * Corrects a node's outdated view by sending it an UPDATE with the owner's current slots and
+   * config epoch.
    */
   void correct(Node mistaken, Node owner) {
     Body claim = new Body.Claim(owner.id(), owner.configEpoch, known.slots.claimedBy(owner));
@@ -189,8 +189,8 @@ final class Sender {
   }
 
   private void send(Link link, PacketType type, byte[] packet) {
-    // Check the queue limit on every packet: publishers can fill the heap between two ticks (law
-    // L7).
+    // Check the queue limit for every packet, not just at each tick. Pub/Sub messages could fill
+    // the heap between two ticks (law L7).
     if (link.unsentBytes() > settings.queuedBytesMax()) {
       LOG.warn(
           "Freeing the cluster bus link to {}: {} bytes are unsent, so its queued messages are dropped",

@@ -8,13 +8,16 @@ public interface Settings {
   /** How long a node may be silent, in milliseconds. */
   long nodeTimeout();
 
-  /** For how many seconds a forgotten node is not added again from gossip. */
+  /** How long gossip about a node is ignored after CLUSTER FORGET, in seconds. */
   long blacklistTtl();
 
   /** The maximum age of a replica's data for a failover, in node timeouts; 0 disables the check. */
   long replicaValidityFactor();
 
-  /** The number of replicas that a master must keep when one migrates away. */
+  /**
+   * A replica may migrate to another master only if its current master keeps at least this many
+   * replicas.
+   */
   long migrationBarrier();
 
   boolean allowReplicaMigration();

@@ -36,9 +36,11 @@ final class SlotImport {
   private final Set<Node> informed = new HashSet<>();
 
   /**
-   * A round of PINGs that checks whether a third master owns the slots; usually null. It is needed
-   * if the source has released the slots, but has an epoch above the reserved one. The source may
-   * then have aborted this handoff and given the slots to another master.
+   * A round of PINGs that checks whether a third master owns the slots; usually null.
+   *
+   * <p>The check starts if the source no longer claims the slots, but has a greater epoch than this
+   * node's claim. Such a source may have aborted this handoff and then given the slots to another
+   * master.
    */
   private @Nullable RollCall rivals;
 
@@ -61,9 +63,9 @@ final class SlotImport {
   }
 
   /**
-   * Records whether a packet's sender has accepted this node as the new owner. A replica of this
-   * node shows that by listing all the slots in its header. Any other node shows it by listing none
-   * of them.
+   * Records whether a packet's sender has accepted this node as the new owner. A header lists the
+   * slots of the sender's shard. So a replica of this node has accepted once it lists all the
+   * migrated slots, and any other node once it lists none of them.
    */
   void heard(Node from, Header header) {
     boolean ofThisShard = header.master().equals(known.self().id());
@@ -102,7 +104,7 @@ final class SlotImport {
     return informed.contains(source);
   }
 
-  /** Whether this node has won or lost the slots; null while that is undecided. */
+  /** Returns the outcome of this node's claim to the slots, or null while it is undecided. */
   @Nullable Outcome outcome(long nowMillis) {
     if (!includesAll(known.self().slots)) {
       return Outcome.LOST;

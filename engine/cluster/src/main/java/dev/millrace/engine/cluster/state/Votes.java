@@ -27,8 +27,9 @@ final class Votes {
   /** Handles a vote request. */
   void asked(Node candidate, Header request) {
     Node self = known.self();
-    // Normally only masters with slots vote. But this node may be a master that runs as a replica
-    // because of an old nodes.conf. The quorum still includes it, so it votes for its own replicas.
+    // Normally only masters with slots vote. The exception is a master that runs as a replica
+    // because it restarted with an old nodes.conf. The other nodes still count it in the quorum, so
+    // it votes if the candidate is one of its own replicas.
     boolean isSuccessor = known.ownPromotion.isToldBy(candidate);
     if (!isSuccessor && (!self.isMaster() || !self.hasSlots())) {
       return;
@@ -66,8 +67,9 @@ final class Votes {
     if (!master.hasFailed() && !request.forced()) {
       return "its master is up";
     }
-    // The delay between votes stops sibling replicas from competing with ever higher epochs. A
-    // manual failover has only one candidate, so it needs no delay.
+    // After voting for a replica, wait before voting for any replica of the same master. Otherwise
+    // the replicas would compete with ever higher epochs. A manual failover has only one candidate,
+    // so it need not wait.
     if (!request.forced()
         && world.now() - master.votedMillis < APART_TIMEOUTS * settings.nodeTimeout()) {
       return "voted for a replica of the same master too recently";
@@ -75,7 +77,10 @@ final class Votes {
     return newerOwner(request);
   }
 
-  /** Rejects a stale candidate whose slots have since moved to a master with a newer epoch. */
+  /**
+   * Returns a reason to deny the vote if any of the candidate's slots now belongs to a master with
+   * a newer epoch. Otherwise returns null.
+   */
   private @Nullable String newerOwner(Header request) {
     for (int slot = request.slots().nextSetBit(0);
         slot >= 0;

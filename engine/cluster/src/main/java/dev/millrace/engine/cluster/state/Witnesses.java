@@ -6,14 +6,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks whether a shard would keep its slots if its master crashed now. For that, a majority of
- * the masters must know who owns the slots. The shard's replicas must know it too, and must have
- * the data. Until then, a node with leftover keys of those slots must keep them, because they may
- * be needed again.
+ * Checks whether a shard would keep its slots if its master crashed now. A node waits for this
+ * before it deletes its leftover keys of those slots, because they could otherwise be needed again.
  *
- * <p>The check sends each node an UPDATE that names the owner, followed by a PING. The PONG proves
- * that the node has processed the UPDATE. This works with any peer, whether or not it already knew
- * the owner.
+ * <p>The check passes when a majority of the masters knows who owns the slots. The shard's replicas
+ * must know it too, and must have the data.
+ *
+ * <p>To find out, this class sends each node an UPDATE that names the owner, followed by a PING.
+ * The PONG proves that the node has processed the UPDATE. This works with any peer, whether or not
+ * it already knew the owner.
  */
 final class Witnesses {
   /** The state of one pending check. */
@@ -54,10 +55,12 @@ final class Witnesses {
   }
 
   /**
-   * Runs a callback once the master's slot ownership would survive a crash.
+   * Runs a callback once the owner's shard is certain to keep its slots, even if the owner crashes.
    *
-   * @param then also runs if the owner stops being a master or changes its epoch; the caller must
-   *     then check again
+   * <p>The callback also runs if the owner stops being a master or changes its epoch, so it must
+   * check who owns the slots now.
+   *
+   * @param then the callback
    */
   void ask(Node owner, Runnable then) {
     Inquiry inquiry = new Inquiry(owner, then);

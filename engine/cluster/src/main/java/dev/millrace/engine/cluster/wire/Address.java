@@ -3,10 +3,11 @@ package dev.millrace.engine.cluster.wire;
 /**
  * A node's network address.
  *
- * @param ip empty if unknown, or if the packet's source address applies
- * @param port the client port; the TLS port if the bus uses TLS
- * @param otherPort the second client port: plain with a TLS bus, TLS with a plain bus; 0 if there
- *     is none
+ * @param ip the IP address; empty if it is unknown, or if receivers should use the packet's source
+ *     address
+ * @param port the main client port: the TLS port if the cluster bus uses TLS, otherwise the
+ *     plaintext port
+ * @param otherPort the client port of the other kind; 0 if there is none
  * @param busPort the cluster bus port
  */
 public record Address(String ip, int port, int otherPort, int busPort) {

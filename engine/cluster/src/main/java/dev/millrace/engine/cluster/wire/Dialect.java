@@ -6,11 +6,12 @@ public enum Dialect {
   UNKNOWN,
   /** Understands only the host name, and logs a warning for any other extension. */
   REDIS_7_0,
-  /** Understands host names, node names, shard IDs and forgotten nodes. */
+  /** Understands the extensions for the host name, node name, shard ID and forgotten nodes. */
   REDIS_7_2,
   /**
-   * Understands all Redis 7.2 extensions, plus client addresses. Redis 8 does not qualify: it uses
-   * the type code of the client IPv4 address for its internal secret.
+   * Understands all Redis 7.2 extensions, plus those for client addresses. Redis 8 is treated as
+   * {@link #REDIS_7_2} instead. It would misread the client IPv4 extension, because it uses the
+   * same type code for its internal secret.
    */
   VALKEY
 }

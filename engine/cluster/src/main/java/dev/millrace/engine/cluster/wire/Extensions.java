@@ -29,8 +29,8 @@ public record Extensions(
   }
 
   /**
-   * Infers the sender's dialect. Versions after Redis 7.0 send a shard ID once they know that the
-   * peer accepts it.
+   * Infers the sender's dialect from the extensions that it sent. Versions after Redis 7.0 include
+   * a shard ID, but only once they know that the receiver accepts extensions.
    */
   public Dialect dialect() {
     if (!shardId.isEmpty()) {
@@ -42,9 +42,9 @@ public record Extensions(
   /** Returns only the extensions that the peer understands. */
   public Extensions limitedTo(Dialect peer) {
     return switch (peer) {
-      // Send nothing to a peer of unknown version, not even the host name. A host name alone is
-      // what Redis 7.0 sends, so two newer nodes would permanently mistake each other for that
-      // version.
+      // Send nothing to a peer of unknown version, not even the host name. Sending only a host name
+      // would make this node look like Redis 7.0. Two newer nodes would then treat each other as
+      // that version forever.
       case UNKNOWN -> new Extensions(supported, Profile.NONE, "", Map.of());
       case REDIS_7_0 -> new Extensions(supported, Profile.of(profile.hostname(), ""), "", Map.of());
       case REDIS_7_2 ->

@@ -48,15 +48,16 @@ public record Group(
   public static final long UNREPORTED = -1;
 
   /**
-   * Marks an entry in {@code candidates} as a {@link Proposal.Bypass}: the named node has
-   * restarted, and no longer waits for the other members to report their offsets.
+   * The name prefix that marks an entry of {@code candidates} as a {@link Proposal.Bypass}. A
+   * restarted node normally waits for the other members to report their offsets. Such an entry says
+   * that the node has given up that wait.
    */
   static final String BYPASSING = "@bypassing:";
 
   private static final int BYPASSED_MAX = 16;
 
-  // These fields are encoded as fake candidate names, so that older releases can still parse a
-  // group.
+  // The fields committed, forcedEpoch and bypassed are serialized as fake candidates with these
+  // names, so that older releases can still parse a group.
   private static final String COMMITTED = "@committed";
   private static final String FORCED = "@forced";
   private static final String BYPASSED = "@bypassed:";
@@ -149,7 +150,10 @@ public record Group(
     return candidates.getOrDefault(node, UNREPORTED);
   }
 
-  /** The other members that have reported an offset above {@code offset}, or have not reported. */
+  /**
+   * Returns the other members that may have more data than the given node: they have reported
+   * either a greater offset or none at all.
+   */
   public List<String> mayHaveMore(String node, long offset) {
     return members.keySet().stream()
         .filter(other -> !other.equals(node))

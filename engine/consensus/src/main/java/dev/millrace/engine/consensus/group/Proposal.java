@@ -12,9 +12,10 @@ public sealed interface Proposal {
   List<String> words();
 
   /**
-   * Reports an in-sync replica's offset for an election, after it has lost contact with the leader.
+   * Tells the voters an in-sync replica's offset, for the next election. The replica sends this
+   * when it has lost contact with the leader.
    *
-   * @param epoch the lost leader's epoch
+   * @param epoch the epoch of the unreachable leader
    * @param offset the end of the replica's replication stream
    */
   record Stand(String group, String id, long epoch, String node, long offset) implements Proposal {
@@ -25,10 +26,12 @@ public sealed interface Proposal {
   }
 
   /**
-   * Tells the voters that a restarted candidate will stand for election without the other in-sync
-   * replicas. Such a candidate first waits for their offsets, to check that none has more data. It
-   * sends this proposal when that wait times out. If it is elected, the replicas that may have more
-   * data are recorded as {@link Bypassed}.
+   * Tells the voters that a restarted node will stand for election although other in-sync replicas
+   * may have more data.
+   *
+   * <p>A restarted node first waits for the other replicas to report their offsets. It sends this
+   * proposal when that wait times out. If it is then elected, the replicas that may have more data
+   * are recorded as {@link Bypassed}.
    */
   record Bypass(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override

@@ -108,8 +108,8 @@ public class Register {
   }
 
   /**
-   * Whether a proposal comes from the elected leader's incarnation and has the current group
-   * version.
+   * Whether a proposal comes from the current leader and is up to date. The sender must not have
+   * restarted since its election, and must know the current group version.
    */
   protected boolean leads(Group present, String id, long version, Leader by) {
     return id.equals(present.id()) && version == present.version() && by.is(present.leader());

@@ -15,14 +15,15 @@ import java.util.function.LongSupplier;
  */
 final class GroupClock {
   /**
-   * The estimate of the leader's clock gains 1 ms every 10 s, which is the tolerance of a quartz
-   * clock (100 ppm). This keeps small lags from accumulating.
+   * Makes the estimate of the leader's clock run slightly fast, so that small lags do not
+   * accumulate. It gains 1 ms every 10 s, which is the tolerance of a quartz clock (100 ppm).
    */
   private static final long GAIN_DIVISOR = 10_000;
 
   /**
-   * A new sample that is behind the estimate was probably delayed, so it is ignored. Once the
-   * current sample is older than this, any new sample replaces it.
+   * How long a sample of the leader's clock is trusted. During this time, a new sample that would
+   * set the estimate back is ignored, because it was probably delayed. Afterwards any new sample is
+   * accepted.
    */
   private static final long SAMPLE_LIFE_NANOS = TimeUnit.SECONDS.toNanos(3);
 

@@ -23,7 +23,9 @@ final class Marks {
     /** The end offset of the last write or Pub/Sub message in the leader's replication stream. */
     long changesEnd();
 
-    /** Identifies the replication history, which every new leader changes. */
+    /**
+     * The ID of the current replication history. Each new leader starts a history with a new ID.
+     */
     String history();
 
     /** Whether this node is connected to a leader, as opposed to replaying its own AOF. */
@@ -88,7 +90,9 @@ final class Marks {
     }
   }
 
-  /** Called with the leader's clock, which a follower reads before it syncs. */
+  /**
+   * Sets this follower's expiry clock to the time that it read from the leader just before syncing.
+   */
   void connected(long leaderMillis) {
     clock.set(leaderMillis);
     streamMillis = leaderMillis;
@@ -122,8 +126,9 @@ final class Marks {
   }
 
   /**
-   * Discards undelivered Pub/Sub messages after a leader change. They may describe rolled-back
-   * writes whose offsets are now reused.
+   * If the leader has changed, discards the Pub/Sub messages that are waiting for a commit. They
+   * may describe writes that were rolled back. The new leader reuses those offsets, so its commits
+   * would wrongly release the messages.
    */
   private void noticeNewLeader() {
     if (!history.equals(node.history())) {

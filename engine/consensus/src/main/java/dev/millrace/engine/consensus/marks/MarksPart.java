@@ -96,8 +96,9 @@ public final class MarksPart implements ServerPart {
           .executor()
           .execute(() -> {
             now.marks().received(mark);
-            // The leader may already have this follower's ACK for the mark. The next reads must
-            // therefore use the mark's time, so refresh the server's cached clock now.
+            // Refresh the server's cached clock now, so that the very next read uses the mark's
+            // time. This cannot wait, because the leader may already have this follower's ACK for
+            // the mark.
             long _ = now.server().clock().refresh();
           });
     }

@@ -13,7 +13,10 @@ final class Affiliation {
   private final Host host;
   private NodeIdentity identity;
 
-  /** The ID of the group whose leader has confirmed having all of this node's data. */
+  /**
+   * The ID of a group that this node can safely join: its leader has confirmed that it has all of
+   * this node's data.
+   */
   private String confirmedBy = "";
 
   private boolean isAsking;
@@ -41,7 +44,10 @@ final class Affiliation {
     return leader.node().equals(identity.node()) && leader.incarnation() == identity.incarnation();
   }
 
-  /** The ID for a group that this node creates, or recreates after the voters have lost it. */
+  /**
+   * Returns the ID to use when this node creates a group. If the node already had a group, which
+   * the voters have lost, the old ID is reused.
+   */
   String groupId() {
     return identity.group().isEmpty() ? node() + "." + identity.incarnation() : identity.group();
   }
@@ -53,7 +59,10 @@ final class Affiliation {
     }
   }
 
-  /** Adopts the reported group ID and epoch. Returns false instead if that could lose data. */
+  /**
+   * Stores the group ID and epoch that the voters report in this node's identity. If joining that
+   * group could lose data, stores nothing and returns false.
+   */
   boolean adopt(Group told) {
     boolean isOurs = is(told.leader()) || mayJoin(told);
     if (isOurs) {
@@ -63,7 +72,8 @@ final class Affiliation {
   }
 
   /**
-   * Whether following the group's leader could discard acknowledged writes; see {@link RollCall}.
+   * Whether a leader was elected in this node's absence, with less data than this node has.
+   * Following that leader could discard acknowledged writes; see {@link RollCall}.
    */
   boolean holdsBypassedWrites(Group told) {
     for (Bypassed each : told.bypassed()) {

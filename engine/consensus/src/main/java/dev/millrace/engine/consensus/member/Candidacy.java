@@ -72,8 +72,8 @@ final class Candidacy {
   }
 
   /**
-   * Stops waiting for the lease to expire, because the leader has resigned. Any older leader's
-   * lease expired before the resigning leader began to serve.
+   * Lets this node lead at once, because the leader has resigned and given up its lease. No older
+   * lease can still be valid, because those expired before the resigning leader began to serve.
    */
   void released(long now) {
     mayLeadFrom = now;
@@ -100,7 +100,8 @@ final class Candidacy {
   }
 
   /**
-   * Returns a proposal that reports this node's end offset, or null if the voters know the offset.
+   * Returns a proposal that reports this node's end offset to the voters, or null if they already
+   * have that offset.
    */
   @Nullable Proposal stand(Group known) {
     long offset = rollCall.offset(known);
@@ -111,8 +112,8 @@ final class Candidacy {
 
   /**
    * Answers a {@link RollCall}, in which a restarted peer asks for this node's offset. Returns the
-   * proposal that reports the offset, or null if there is nothing to report. This is used when this
-   * node cannot be a candidate, because a candidate reports its offset anyway.
+   * proposal that reports the offset, or null if there is nothing to report. Only non-candidates
+   * need this method, because a candidate reports its offset anyway.
    */
   @Nullable Proposal answerRollCall(Group known) {
     boolean isCalled =
@@ -174,16 +175,16 @@ final class Candidacy {
   }
 
   /**
-   * Returns the head start that this node gives to another member, in multiples of {@link
-   * #turnNanos}. Only a better candidate gets one. Candidates are ranked by priority, then offset,
-   * then name.
+   * Returns how many turns ({@link #turnNanos}) this node waits so that another member can ask to
+   * be elected first. Returns 0 unless that member is the better candidate. Candidates are ranked
+   * by priority, then offset, then name.
    */
   private long turnsOf(String other, Group known) {
     Long theirs = known.candidates().get(other);
     int byRank = Long.compare(profiles.of(other).rank(), host.profile().rank());
     if (byRank != 0) {
-      // Give a follower with a better priority two turns instead of one, because it may notice the
-      // leader's failure later than this node did.
+      // Wait two turns instead of one for a follower with a better priority, because it may notice
+      // the leader's failure later than this node did.
       boolean mayStand = theirs != null || !other.equals(known.leader().node());
       return byRank < 0 && mayStand ? 2 : 0;
     }

@@ -34,7 +34,7 @@ final class Departure {
     return step == Step.OVER;
   }
 
-  /** Lets the shutdown proceed. Called once the next leader has replied, or if there is none. */
+  /** Lets the shutdown proceed. A resigning leader calls this once its successor has replied. */
   void end() {
     step = Step.OVER;
   }

@@ -4,7 +4,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Detects a disk that cannot be written: it is full, it has failed, or an fsync hangs. */
 class DiskWatch {
-  /** A longer gap between two checks is a process pause and does not count as a disk stall. */
+  /**
+   * The most stall time that one check can add. A longer gap between two checks means that the
+   * process was paused, which is not the disk's fault.
+   */
   private static final long GAP_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Host host;

@@ -10,11 +10,12 @@ import java.util.function.Predicate;
 /**
  * Detects followers that are persistently much slower than the others.
  *
- * <p>A probe is a request for an ACK. Its baseline is the time until the minimum required number of
- * in-sync replicas has replied. A follower is late if it takes more than 3 × baseline + 20 ms. It
- * is slow if it was late for most recent probes.
+ * <p>The leader regularly sends a probe, which is a request for an ACK. The baseline is the time
+ * until the minimum required number of in-sync replicas has replied. An ACK is <i>late</i> if it
+ * takes more than 3 × baseline + 20 ms. A follower is <i>slow</i> if most of its recent ACKs were
+ * late.
  *
- * <p>A follower removed for being slow may look fast only because there are no writes. So to
+ * <p>After its removal, a slow follower may look fast only because there are no writes. So to
  * rejoin, it must keep up over the last 16 probes, and wait out a backoff that doubles with each
  * removal.
  */
@@ -144,7 +145,8 @@ final class FollowerPace {
   }
 
   /**
-   * Clears a readmitted follower's record of late ACKs, which may have been caused by catching up.
+   * Called when a follower joins the in-sync set. Forgets its late ACKs, because it may have been
+   * late only while it was catching up.
    */
   void admitted(String node) {
     History history = histories.computeIfAbsent(node, _ -> new History());

@@ -38,8 +38,8 @@ public final class FollowerReads implements CommitOffset.Reads {
   private static final long NO_READ = Long.MAX_VALUE;
 
   /**
-   * A value below every real offset. The leader rejects a batch of reads that starts at this
-   * offset.
+   * A start offset that makes the leader reject a batch of reads, because it is below every real
+   * offset. It is used if a read ran while this node was not in sync.
    */
   private static final long UNCONFIRMABLE = -1;
 
@@ -63,7 +63,9 @@ public final class FollowerReads implements CommitOffset.Reads {
   private long askedAt;
   private long leaseEnd;
 
-  // The batch of reads awaiting the next confirmation request: its ID, size and offset range.
+  // The batch of reads that the next request will ask the leader to confirm. 'ticket' is its ID,
+  // 'waiting' counts its reads, and 'from' and 'to' are the lowest and highest offsets at which
+  // they ran.
   private long ticket = 1;
   private int waiting;
   private long from = NO_READ;
@@ -109,7 +111,8 @@ public final class FollowerReads implements CommitOffset.Reads {
     if (isInSync && offset <= confirmedOffset && host.nanos() < leaseEnd) {
       return NO_TICKET;
     }
-    // Check the in-sync state here too, because a blocked read skips admit() when it resumes.
+    // Make the batch fail if this node is not in sync. admit() checks that too, but it is not
+    // called again when a blocked read resumes.
     from = !isInSync ? UNCONFIRMABLE : Math.min(from, offset);
     to = Math.max(to, offset);
     waiting++;

@@ -17,12 +17,10 @@ public interface Host {
   /** The end offset of the replication stream. */
   long end();
 
-  /**
-   * The fsynced offset. It is -1 as long as the AOF is in a state that a restart would not load.
-   */
+  /** The offset up to which the AOF is fsynced; -1 while a restart would not load the AOF. */
   long durable();
 
-  /** The replication ID under which the end of the stream was written. */
+  /** The replication ID that was in effect when the newest bytes of the stream were written. */
   String replicationId();
 
   /**
@@ -102,14 +100,18 @@ public interface Host {
   void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then);
 
   /**
-   * Fails the held replies with this error, and cancels the pending {@link #confirmReads} request.
+   * Fails the reads that await the leader's confirmation with the given error, and cancels the
+   * pending {@link #confirmReads} request.
    */
   void giveUpReads(String error);
 
   /** Sends a message to another node; {@code then} is called later, on this thread. */
   void send(String address, Message message, Consumer<Verdict> then);
 
-  /** Sends the held replies that are committed, and fails the others with UNCOMMITTED. */
+  /**
+   * Stops holding replies for a commit. A reply whose data is already committed is sent, and every
+   * other reply becomes an UNCOMMITTED error.
+   */
   void giveUpReplies();
 
   /** Closes the connections of clients, so that they ask the voters for the leader again. */

@@ -38,8 +38,8 @@ class InSync {
   private static final int MARKS_PER_LEASE = 4;
 
   /**
-   * In cluster mode, the cluster topology must show each in-sync replica as a replica of this
-   * leader. This is the grace period for that after an election or the creation of the cluster.
+   * How long an in-sync replica may take to appear as this leader's replica in the cluster
+   * topology. The topology needs this time after an election or the creation of the cluster.
    */
   private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -66,14 +66,17 @@ class InSync {
 
     @Nullable Follower follower;
 
-    /** The group version at which the peer's admission was last proposed; 0 if never. */
+    /**
+     * The group's version when the leader last asked the voters to add this peer to the in-sync
+     * set; 0 if it has never asked.
+     */
     long proposedAt;
 
     boolean isMember;
 
     /**
-     * The commit offset at the time the peer joined or restarted. Until the peer reaches it, the
-     * peer may lack acknowledged writes.
+     * The offset that the peer must reach before it is known to have every acknowledged write. This
+     * is the commit offset from when the peer joined or restarted.
      */
     long floor;
 
@@ -143,7 +146,10 @@ class InSync {
     }
   }
 
-  /** The offset fsynced by all nodes, or {@link #NOTHING} if any lease is missing. */
+  /**
+   * Returns the commit offset: the offset that the leader and all its peers have fsynced. Returns
+   * {@link #NOTHING} unless the leader holds a valid lease from every peer.
+   */
   long committed(long now) {
     long least = host.durable();
     for (int i = 0; i < peers.size(); i++) {
@@ -217,8 +223,8 @@ class InSync {
   }
 
   /**
-   * Whether to measure the followers' ACK latency now. Skipped if no follower could be removed
-   * anyway.
+   * Whether to measure the followers' ACK latency now. The measurement serves to remove slow
+   * followers, so it is skipped if there is no follower to spare.
    */
   boolean isTimeToProbe(List<Follower> followers, long now) {
     return followers.size() > needed() && pace.isProbeDue(now);
@@ -244,8 +250,8 @@ class InSync {
   }
 
   /**
-   * Whether enough healthy in-sync replicas would remain without the given node. The last electable
-   * replica is never dispensable.
+   * Whether the in-sync set can do without the given node. Enough healthy replicas must remain, and
+   * the node must not be the last electable replica.
    */
   private boolean isDispensable(String node, long now) {
     List<Peer> others =
@@ -483,8 +489,9 @@ class InSync {
         dismissed(peer, group);
       }
     }
-    // Stop requiring ACKs from a non-member once the voters can no longer admit it. They refuse a
-    // proposal that was made for an older group version.
+    // Stop requiring ACKs from a non-member only when no pending proposal can still add it to the
+    // in-sync set. That is certain once the group's version has advanced, because the voters refuse
+    // proposals for an older version.
     peers.removeIf(
         peer -> !peer.isMember && peer.proposedAt != 0 && peer.proposedAt < group.version());
   }
@@ -517,9 +524,9 @@ class InSync {
   }
 
   /**
-   * Whether the voters appear to be unreachable. They should remove a silent follower after one
-   * timeout. If that follower is still in the set after two, the leader assumes that it has lost
-   * the quorum.
+   * Whether the voters appear to be unreachable. When a follower has been silent for one timeout,
+   * the leader asks the voters to remove it. If it is still in the in-sync set after two timeouts,
+   * the leader assumes that it cannot reach a quorum.
    */
   boolean isQuorumLost(long now) {
     return peers.stream()

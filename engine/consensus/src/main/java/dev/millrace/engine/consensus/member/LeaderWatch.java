@@ -73,8 +73,8 @@ final class LeaderWatch {
   }
 
   /**
-   * Makes {@link #follows} false, so that the replication link is reopened after the next voter
-   * reply.
+   * Forces the replication link to be reopened when the voters next reply. Until then, {@link
+   * #follows} returns false.
    */
   void forgetLink() {
     address = "";
@@ -133,10 +133,10 @@ final class LeaderWatch {
   }
 
   /**
-   * Whether it is time to replace the unreachable leader.
+   * Whether it is time to replace the unreachable leader. Returns false while the voters are
+   * unreachable too, because the leader may then be alive and waiting for this node.
    *
-   * @param votersReplied the time of the voters' last reply. If they are unreachable too, this node
-   *     keeps following, because the leader may be alive and waiting for it.
+   * @param votersReplied the time of the voters' last reply
    * @param leaseEnd the expiry time of the lease that this node granted
    */
   boolean hasWaitedEnough(long now, long votersReplied, long leaseEnd) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * with the voters, and drains held replies before a handover.
  */
 final class Leadership {
-  /** The minimum interval between recording commit offsets with the voters. */
+  /** The leader sends its commit offset to the voters at most once per this interval. */
   private static final long CHECKPOINT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** A handover waits up to 1/10 of the timeout for the replication stream to stop growing. */
@@ -29,8 +29,8 @@ final class Leadership {
     final long since;
 
     /**
-     * The offset to commit before handing over. It is set at the next tick, because the handover
-     * request arrives in the middle of an executor loop iteration.
+     * The offset that must be committed before the leader hands over. It is set at the next tick,
+     * because the handover request arrives while the executor is still running a round of commands.
      */
     long drainTo = Long.MAX_VALUE;
 
@@ -52,9 +52,9 @@ final class Leadership {
   private boolean quorumLost;
   private long nextCheckpoint;
 
-  // These offsets are sampled between executor loop iterations, so they never fall inside a
-  // transaction, as an fsynced offset can. That matters because they are compared with other nodes'
-  // AOFs, and a restart discards an incomplete transaction.
+  // These offsets must never fall inside a transaction. They are compared with other nodes' AOFs,
+  // and a restart cuts an incomplete transaction off the AOF. So they are sampled between executor
+  // loop iterations. The fsynced offset would not do, because it can lie inside a transaction.
   private long seenEnd;
   private long lastWrite;
   private long awaited;
@@ -175,8 +175,8 @@ final class Leadership {
   }
 
   /**
-   * Makes the leader send its commit offset to the voters as soon as possible. Returns whether the
-   * offset that the voters already have includes the last write.
+   * Makes the leader send its commit offset to the voters as soon as possible. Returns true once
+   * the voters have stored an offset that covers the last write.
    */
   boolean recordCommit() {
     nextCheckpoint = 0;
@@ -192,8 +192,9 @@ final class Leadership {
     }
     if (told.version() != group.version()) {
       // The membership has changed, so send the commit offset to the voters now. A restarted node
-      // compares its offset only with the remaining members (see RollCall). A removed replica can
-      // no longer show it that it lacks writes, but the recorded offset can.
+      // checks for missing writes by comparing its offset with those of the other members (see
+      // RollCall). A removed replica is no longer part of that comparison, so the offset stored by
+      // the voters must take its place.
       nextCheckpoint = 0;
       host.tickSoon();
     }
@@ -258,7 +259,10 @@ final class Leadership {
     return lacksWrites ? Verdict.LACKS_WRITES : Verdict.OK;
   }
 
-  /** The named in-sync replica, or the best electable one if {@code node} is null; null if none. */
+  /**
+   * Picks the next leader: the named in-sync replica, or the best electable one if no name is
+   * given. Returns null if there is no such replica.
+   */
   @Nullable Follower successor(@Nullable String node) {
     return inSync.successor(node, host.nanos());
   }
@@ -286,8 +290,9 @@ final class Leadership {
       return null;
     }
     // Prefer to hand over when the whole replication stream is committed. Otherwise a node could be
-    // ahead of the new leader, if only by a PING, and would have to roll back. But key expiry can
-    // keep the stream growing. So after a deadline, it is enough that drainTo is committed.
+    // ahead of the new leader, if only by a PING, and would have to roll back. But that moment may
+    // never come, because key expiry keeps appending to the stream. So after a deadline, wait only
+    // for the writes from before the handover.
     boolean isOverdue = host.nanos() - under.since >= timeout / QUIET_DIVISOR;
     return committedOffset() >= (isOverdue ? under.drainTo : host.end()) ? under.successor : null;
   }

@@ -50,7 +50,7 @@ public class Member implements CommitOffset.Source {
   /** Adds a 10 % margin to leases, to allow for clocks that run at different rates. */
   private static final int MARGIN_DIVISOR = 10;
 
-  /** The number of times that the voters are polled per timeout. */
+  /** How often the voters are polled within one {@code consensus-timeout}. */
   private static final int POLLS_PER_TIMEOUT = 4;
 
   /** The time that a takeover allows for the voters' replies. */
@@ -93,12 +93,12 @@ public class Member implements CommitOffset.Source {
     requests = new VoterRequests(voters, host, timeout / POLLS_PER_TIMEOUT, this::onAnswer);
     self = new Affiliation(name, identity, host);
     disk = new DiskWatch(host, 2 * timeout);
-    // Honor a lease granted before the restart, when consensus-timeout may have been longer.
+    // A lease from before the restart may still be valid, and longer than today's timeout.
     long longest = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMillis, identity.leaseMillis()));
     rollCall = new RollCall(name, self, host, timeout);
 
     watch = new LeaderWatch(self, host, timeout);
-    // Allow two timeouts: the leader may have to remove a failed follower before committing.
+    // Reads wait up to two timeouts, as the leader may first have to remove a failed follower.
     reads = new FollowerReads(self, host, 2 * timeout, this::groupIfReadable);
     peers = new Peers(this, self, host, watch);
     long mayLeadFrom = host.nanos() + promise(longest);
@@ -211,7 +211,7 @@ public class Member implements CommitOffset.Source {
     host.tickSoon();
   }
 
-  /** Prepares a planned stop, which takes one timeout at most. */
+  /** Starts leaving the group before a shutdown. Leaving takes at most one timeout. */
   public final void leave() {
     departure = new Departure(this, host, host.nanos() + timeout);
     host.tickSoon();
@@ -306,7 +306,7 @@ public class Member implements CommitOffset.Source {
       return isElected(known) ? null : candidacy.answerRollCall(known);
     }
     if (state != State.STANDING) {
-      // Report the offset early, so that candidates are ranked before the leader's lease ends.
+      // Report this node's offset now, so that candidates are ranked when the lease expires.
       return watch.isLost() ? candidacy.stand(known) : null;
     }
     boolean isUnanswered = now - Math.max(requests.lastReply(), candidacy.since()) >= 2 * timeout;
@@ -327,7 +327,7 @@ public class Member implements CommitOffset.Source {
         name,
         () -> {
           if (state == State.STANDING) {
-            // Tick now, because the candidate's next proposal had to wait for this reply.
+            // The candidate could not send its next proposal during this poll, so let it send now.
             host.tickSoon();
           }
         });
@@ -338,8 +338,8 @@ public class Member implements CommitOffset.Source {
   }
 
   /**
-   * Reads the group's state from a quorum of voters, by sending a no-op proposal. A single voter
-   * could name an old leader. A restarted node that followed it would discard committed writes.
+   * Reads the group's state from a quorum of voters, by sending a no-op proposal. Asking only one
+   * voter could yield an old leader, and following that leader would discard committed writes.
    */
   void askQuorum(Consumer<@Nullable Answer> then) {
     requests.propose(new Proposal.Stand(name, self.groupId(), 0, self.node(), host.end()), then);
@@ -368,7 +368,7 @@ public class Member implements CommitOffset.Source {
     }
   }
 
-  /** Creates the group if it is new. Nodes with keys try first, and those with priority 0 last. */
+  /** Creates a missing group. Nodes with keys try first; empty ones with priority 0 try last. */
   private void bootstrapGroup(@Nullable Answer answer) {
     boolean isNew = answer != null && answer.group() == null && self.identity().group().isEmpty();
     long turn = candidacy.mayLeadFrom() + (host.profile().isElectable() ? 0 : 2 * timeout);
@@ -378,7 +378,7 @@ public class Member implements CommitOffset.Source {
   }
 
   private void learn(Group told, String formerLeader) {
-    // A deposed leader skips this check, because its successor checks it in the handshake.
+    // Skip this for a deposed leader: its successor detects missing writes in the handshake.
     if (leadership == null && holdsBypassedWrites(told)) {
       if (state != State.SEARCHING) {
         host.await();
@@ -471,7 +471,7 @@ public class Member implements CommitOffset.Source {
   private void becomeCandidate(String reason) {
     if (state != State.STANDING) {
       host.await();
-      // Wait for the old leader's lease to end. Count it from the last data that leader sent.
+      // Wait until the old leader's lease expires, counting from the last data received from it.
       candidacy.begin(host.lastHeard() + promise(timeout));
       enter(State.STANDING, reason);
     }
@@ -490,7 +490,7 @@ public class Member implements CommitOffset.Source {
     return true;
   }
 
-  /** Proposes this node as the only member, even if it lacks data; {@code told} may be null. */
+  /** Asks to lead as the only member, even if data is lost. The group is null if unknown. */
   void force(@Nullable Group told) {
     if (leadership != null) {
       stepDown(leadership, "Stepping down for a forced takeover");
@@ -499,7 +499,7 @@ public class Member implements CommitOffset.Source {
     group = null;
     String id = told == null ? self.groupId() : told.id();
     long epoch = told == null ? self.identity().epoch() : told.epoch();
-    // Voters that lost their state may reuse the epoch in which this node resigned. Allow that.
+    // After losing their state, the voters may elect this node for an epoch it resigned from.
     resignedEpoch = Math.min(resignedEpoch, epoch);
     requests.propose(new Proposal.Lead(name, id, epoch + 1, self.asLeader(), true), _ -> {});
   }

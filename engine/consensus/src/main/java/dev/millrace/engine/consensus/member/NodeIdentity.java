@@ -23,11 +23,11 @@ public record NodeIdentity(
   }
 
   /**
-   * Returns the identity for the next incarnation.
+   * Returns the identity to use after a restart.
    *
-   * @param step added to the incarnation; positive and random, so that nodes started from copies of
-   *     one disk differ
-   * @param nextLeaseMillis the lease length that the new incarnation will grant
+   * @param step a positive random number that is added to the incarnation, so that nodes started
+   *     from copies of the same disk get different incarnations
+   * @param nextLeaseMillis the lease length that the node will grant from now on
    */
   public NodeIdentity startedAgain(long step, long nextLeaseMillis) {
     long longest = Math.max(leaseMillis, nextLeaseMillis);

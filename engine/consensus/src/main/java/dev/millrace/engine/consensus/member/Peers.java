@@ -66,7 +66,8 @@ public final class Peers {
   }
 
   /**
-   * Whether confirming a follower's reads must wait until the writes that they saw are committed.
+   * Whether the leader must delay its confirmation of a follower's reads, because they may have
+   * seen writes that are not committed yet.
    */
   public boolean mustCommitFirst(Message.Reads reads, Verdict verdict) {
     return (verdict == Verdict.OK || verdict == Verdict.LEASED) && member.committed() < reads.to();
@@ -108,7 +109,7 @@ public final class Peers {
     }
   }
 
-  /** Whether that group's leader has handed over to this node. */
+  /** Whether the leader of the group's current epoch has resigned in favor of this node. */
   boolean hasResigned(Group known) {
     return known.epoch() == resignedEpoch;
   }

@@ -52,8 +52,9 @@ final class RollCall {
   private final Set<String> called = new HashSet<>();
 
   /**
-   * The group's state from the reply to the latest proposal, which went through the Raft log. Polls
-   * are not used, because a single voter could return outdated offsets.
+   * The group's state, as returned for this node's latest proposal. That state went through the
+   * Raft log, so it is up to date. The result of a poll is never stored here, because it comes from
+   * a single voter and may have outdated offsets.
    */
   private @Nullable Group latest;
 
@@ -66,8 +67,9 @@ final class RollCall {
   }
 
   /**
-   * Marks the roll call as unnecessary. Either this node has every acknowledged write, or it is
-   * outside the in-sync set and must catch up before it can be elected.
+   * Marks the roll call as unnecessary. Call this if the node is known to have every acknowledged
+   * write. Also call it if the node is outside the in-sync set, because it must then catch up
+   * before it can be elected anyway.
    */
   void confirm() {
     step = Step.CONFIRMED;
@@ -96,9 +98,11 @@ final class RollCall {
   }
 
   /**
-   * Returns the offset to report to the voters, normally the end of the replication stream. If this
-   * node restarted with data from an earlier epoch, it reports at most the commit offset. The other
-   * nodes may have rolled back everything after that offset.
+   * Returns the offset to report to the voters, normally the end of the replication stream.
+   *
+   * <p>If this node restarted with data from an earlier epoch, the result is capped at the commit
+   * offset. Its data beyond that offset must not count, because the other nodes may have rolled
+   * those writes back.
    */
   long offset(Group known) {
     boolean isOld = isNeeded(known) && epochAtStart < known.epoch();
@@ -122,7 +126,8 @@ final class RollCall {
     }
     for (String other : others(known)) {
       if (!called.contains(other)) {
-        // Ask this member for a fresh offset by erasing any earlier report, which may be stale.
+        // Erase the offset that the voters have for this member, which may be stale. The member
+        // notices that and reports its offset again.
         return new Proposal.Stand(name, known.id(), epoch, other, Group.UNREPORTED);
       }
     }

@@ -5,9 +5,9 @@ import dev.millrace.engine.consensus.group.Group;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's request to make this node the leader. An in-sync replica asks the leader to hand
- * over, or starts an election if the leader does not reply. No write is lost in either case. A node
- * that is not in sync needs FORCE.
+ * Carries out an operator's request to make this node the leader. If this node is in sync, it asks
+ * the leader to hand over, and starts an election if the leader does not reply. Neither way loses a
+ * write. If this node is not in sync, the operator must use FORCE.
  */
 public final class Takeover {
   /** Whether the operator accepts data loss. */

@@ -34,14 +34,17 @@ final class CatchUp {
     return mayVote;
   }
 
-  /** Whether this voter may vote for that candidate, which may be this voter itself. */
+  /**
+   * Whether this voter may vote for the given candidate. The candidate can be this voter itself.
+   */
   boolean mayVoteFor(String candidate) {
     return mayVote || electable.contains(candidate);
   }
 
   /**
-   * Allows a vote for the voter with the most up-to-date log, if all voters are reachable and none
-   * leads. That voter has every surviving entry, so electing it loses nothing.
+   * Decides which candidates this voter may vote for although it has not caught up. If all voters
+   * are reachable and there is no leader, it may vote for the one with the most up-to-date log.
+   * That candidate has every surviving entry, so electing it loses nothing.
    */
   void consider(List<VoterReport> all) {
     boolean isDecidable =
@@ -73,8 +76,8 @@ final class CatchUp {
   }
 
   /**
-   * Whether this voter may start voting. It must be the leader, have the leader's whole log, or be
-   * part of a majority that is bootstrapping the Raft group.
+   * Whether this voter may start voting. It may in three cases: it is the leader, it has the
+   * leader's whole log, or it belongs to a majority that is bootstrapping the Raft group.
    *
    * @param own this voter's report, taken after the other reports
    */
@@ -95,8 +98,8 @@ final class CatchUp {
   }
 
   /**
-   * Whether this voter has caught up after possibly losing Raft log entries. It must reach the last
-   * index that the current leader had in its first report. Later reports do not raise that target,
+   * Whether this voter has caught up after possibly losing Raft log entries. The target is the end
+   * of the leader's log at the time this voter first queried that leader. The target stays fixed,
    * because under steady load the voter might never reach the leader's newest entry.
    */
   boolean hasWhatItLost(VoterReport own, @Nullable VoterReport leader) {
@@ -109,7 +112,10 @@ final class CatchUp {
     return isComplete(own, List.of(firstLeader));
   }
 
-  /** Whether this voter's log ends before the commit index that the leader has recorded for it. */
+  /**
+   * Whether this voter has lost Raft log entries: according to the leader, it once committed
+   * entries beyond the current end of its log.
+   */
   static boolean hasLostEntries(VoterReport own, VoterReport leader) {
     return leader.commitIndexes().getOrDefault(own.voter(), -1L) > own.lastIndex();
   }

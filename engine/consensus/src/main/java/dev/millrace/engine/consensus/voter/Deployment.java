@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * names, addresses and password. The voters commit a random deployment ID to their Raft log and
  * send it with every call.
  *
- * <p>A voter has no ID while its directory is new, or until all voters are upgraded. If either side
- * of a call has no ID, the caller is verified by calling its address back. The reply must carry the
- * same ID as the call.
+ * <p>A voter has no ID while its directory is new, or until all voters are upgraded. If the caller
+ * or the receiver has no ID, the two cannot be compared. The receiver then calls back the address
+ * that the caller gave, and checks that the reply carries the same ID as the original call.
  *
  * <p>Threads: any.
  */
@@ -72,9 +72,9 @@ final class Deployment {
       return own.equals(id) ? Membership.OURS : Membership.FOREIGN;
     }
     String reported = caller == null ? null : reportedIds.get(caller);
-    // A known voter may not have been called back yet. Accept it if neither side has an ID. Its
-    // host name may not resolve on this machine, and rejecting it could cost the quorum during an
-    // upgrade.
+    // If neither side has an ID, accept a known voter even before it has been called back. The call
+    // back fails if the voter's host name does not resolve on this machine. Rejecting the voter for
+    // that could cost the quorum during an upgrade.
     boolean isOurs =
         reported == null
             ? own.equals(id) && (caller == null || listed.contains(caller))

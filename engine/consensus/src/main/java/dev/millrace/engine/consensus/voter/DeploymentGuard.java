@@ -43,8 +43,9 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
   private static final Set<String> QUERIES = Set.of(GROUP_INFO, "groupList");
 
   /**
-   * The first gRPC method that is called on a voter being added. The new voter may not know the
-   * caller yet, so it accepts this call as long as it has no deployment ID.
+   * The first gRPC method that a new voter receives when it is added. The new voter may not know
+   * the caller yet. So until it has a deployment ID of its own, it accepts this method from
+   * unverified callers.
    */
   private static final String INTRODUCTION = "groupManagement";
 
@@ -59,7 +60,10 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
     this.faults = faults;
   }
 
-  /** Returns and clears the flag that requests a new query of the other voters' deployment IDs. */
+  /**
+   * Returns whether the other voters should be asked for their deployment IDs, and resets that
+   * flag. The flag is set at startup and by each unverified caller.
+   */
   boolean takeVerificationRequest() {
     return hasUnverifiedCaller.getAndSet(false);
   }

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The periodic work for a {@link Deployment}: replaces connections that lead to the wrong voter,
- * verifies callers, and on the Raft leader proposes the ID.
+ * The periodic work for a {@link Deployment}. It replaces connections that reach the wrong voter,
+ * and verifies callers. On the Raft leader, it also proposes the deployment ID.
  *
  * <p>Owned by: one health thread at a time.
  */

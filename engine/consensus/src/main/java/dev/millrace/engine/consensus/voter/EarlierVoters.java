@@ -35,7 +35,10 @@ final class EarlierVoters {
     this.resolver = resolver;
   }
 
-  /** Whether a voter of an earlier release is known at this address. Also triggers a refresh. */
+  /**
+   * Whether a voter of an earlier release is known at this address. Also makes the next {@link
+   * #refresh} query the voters again.
+   */
   boolean isAt(InetAddress address) {
     wasAsked = true;
     return addresses.contains(address);

@@ -20,8 +20,9 @@ final class OtherVoters {
       return false;
     }
     try (VoterConnection open = VoterConnection.to(other, around)) {
-      // An earlier release replies "unknown subcommand". The extra "?" makes a current release fail
-      // at once with a different error, instead of collecting the status.
+      // An earlier release rejects VOTER STATUS as an unknown subcommand. A current release would
+      // start collecting the status, so add an invalid argument that makes it fail at once with a
+      // different error.
       return open.askForLine("VOTER", "STATUS", "?").startsWith("-ERR unknown subcommand");
     } catch (IOException notThere) {
       return false;
@@ -34,9 +35,11 @@ final class OtherVoters {
   }
 
   /**
-   * Asks each configured voter for its voter list and returns the most trustworthy list. A list
-   * that omits the queried voter comes from another deployment and is ignored. A list that omits
-   * this voter is suspect too, and is used only as a fallback.
+   * Asks each configured voter for its voter list and returns the most trustworthy list.
+   *
+   * <p>If a voter is missing from its own list, the reply comes from another deployment and is
+   * ignored. A list without the local voter is suspect too, and is used only if there is no better
+   * one.
    */
   static List<ReplicaOf> known(
       List<ReplicaOf> named, ReplicaOf self, Function<ReplicaOf, List<ReplicaOf>> ask) {

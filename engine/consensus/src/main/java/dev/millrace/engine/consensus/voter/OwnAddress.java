@@ -59,9 +59,11 @@ final class OwnAddress {
   }
 
   /**
-   * Returns the listen addresses for the Raft port. A wildcard is returned alone, because gRPC's
-   * wildcard socket serves both IPv4 and IPv6. An IPv6-only {@code ::} is replaced by the host's
-   * current IPv6 addresses.
+   * Returns the listen addresses for the Raft port.
+   *
+   * <p>gRPC's wildcard socket always serves both IPv4 and IPv6. So if {@code bind} contains a
+   * wildcard, a single wildcard address is enough. If {@code bind} asks for an IPv6-only {@code
+   * ::}, the host's current IPv6 addresses are used instead.
    */
   List<InetAddress> listening() throws IOException {
     if (bound.stream().noneMatch(InetAddress::isAnyLocalAddress)) {

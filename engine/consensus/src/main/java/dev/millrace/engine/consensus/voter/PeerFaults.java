@@ -61,7 +61,10 @@ final class PeerFaults {
     }
   }
 
-  /** Returns and clears the list of voters to reconnect to. Reconnecting repeats the DNS lookup. */
+  /**
+   * Returns and clears the list of voters whose connection may lead to the wrong process. The
+   * caller reconnects to them, which repeats the DNS lookup.
+   */
   synchronized List<ReplicaOf> takeSuspects() {
     List<ReplicaOf> taken = List.copyOf(suspects);
     suspects.clear();

@@ -57,8 +57,8 @@ final class RaftPeers {
   }
 
   /**
-   * Returns the voter that sent a reply; null for reply types that only echo the request's
-   * addressee.
+   * Returns the voter that sent a reply, or null if the reply does not reveal that. Some reply
+   * types merely copy the voter's ID from the request.
    */
   static @Nullable ReplicaOf authorOf(Object reply) {
     return switch (reply) {

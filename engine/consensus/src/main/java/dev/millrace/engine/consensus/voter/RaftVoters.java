@@ -141,7 +141,7 @@ final class RaftVoters implements AutoCloseable {
     return self.equals(voter);
   }
 
-  /** Whether this voter has created the Raft log, and has led ever since. */
+  /** Whether this voter was the Raft group's very first leader, and is still in that term. */
   boolean isFounder() {
     try {
       RaftServer.Division division = server.getDivision(GROUP);
@@ -153,7 +153,10 @@ final class RaftVoters implements AutoCloseable {
     }
   }
 
-  /** Drops the connections to a voter. gRPC resolves a name again only when they break. */
+  /**
+   * Closes the connections to a voter, to make gRPC resolve its host name again. gRPC repeats the
+   * lookup only when a connection breaks.
+   */
   void reconnect(ReplicaOf voter) {
     IOException reason = new IOException("the address leads to another voter");
     server.getServerRpc().handleException(idOf(voter), reason, true);
@@ -289,9 +292,10 @@ final class RaftVoters implements AutoCloseable {
   }
 
   /**
-   * Asks the Raft leader to change the voter list, provided that the list still equals {@code
-   * from}. The request is sent even if both lists are equal, because this voter's own list may be
-   * stale or uncommitted.
+   * Asks the Raft leader to change the voter list, as a compare-and-set on the old list.
+   *
+   * <p>The request is sent even if the old and new lists are equal. The old list is only this
+   * voter's view and may be stale or uncommitted, so the leader must confirm it.
    */
   private static void change(RaftClient by, List<ReplicaOf> from, List<ReplicaOf> to)
       throws IOException {

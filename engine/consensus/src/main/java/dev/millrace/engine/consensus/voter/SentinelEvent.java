@@ -19,8 +19,8 @@ record SentinelEvent(String channel, String text) {
     String master = " @ " + name + " " + words(to);
     if (!from.equals(to)) {
       events.add(new SentinelEvent("+switch-master", name + " " + words(from) + " " + words(to)));
-      // Announce the old leader as a replica, as Sentinel does. node-redis listens for +slave, not
-      // +switch-master.
+      // Announce the old leader as a replica, as Sentinel does. The node-redis client needs this
+      // event, because it listens for +slave and not for +switch-master.
       events.add(ofFollower("+slave", from, master));
     }
     if (listsFollowers) {

@@ -55,7 +55,10 @@ final class VoterCommands implements CommandGroup {
   private final Supplier<RaftVoters> voters;
   private final Supplier<VoterHealth> health;
 
-  /** The suppliers must be ready by the time the first command runs. */
+  /**
+   * Creates the commands. The objects behind the suppliers need not exist until the first command
+   * runs.
+   */
   VoterCommands(
       Register register,
       Supplier<String> deploymentId,

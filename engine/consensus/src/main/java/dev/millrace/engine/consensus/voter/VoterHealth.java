@@ -119,7 +119,9 @@ final class VoterHealth implements AutoCloseable {
     return isRunning && isBehind ? VoterState.CATCHING_UP : state;
   }
 
-  /** Why this voter's knowledge may be stale; null if it is current. */
+  /**
+   * Returns why this voter's copy of the groups' state may be stale, or null if it is up to date.
+   */
   @Nullable String problem() {
     VoterState state = state();
     boolean isElecting =

@@ -11,9 +11,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The plugin that runs a server as a voter, without a dataset. Every server instantiates this class
- * to call {@code joins}. It therefore avoids loading Ratis and its other dependencies except in
- * voter mode.
+ * The plugin that runs a server as a voter, without a dataset.
+ *
+ * <p>Every server instantiates this class, just to ask {@code joins} whether the plugin applies. So
+ * the class loads Ratis and its other dependencies only in voter mode.
  */
 public final class VoterPart implements ServerPart {
   private @Nullable Voter voter;

@@ -75,8 +75,8 @@ final class ChildIndex implements AutoCloseable {
       return;
     }
     slots.set(find(container, STEPS, home(container, STEPS)), VALUE, total);
-    // Estimating the indexing cost takes a scan too, so do it only each time the total cost
-    // doubles.
+    // Build the index if the scans so far have cost more than indexing would. Estimating the
+    // indexing cost takes a scan of its own, so check only each time the total has doubled.
     if (total > STEPS_MIN
         && Integer.highestOneBit(total) > before
         && total > document.stepsToList(container)) {

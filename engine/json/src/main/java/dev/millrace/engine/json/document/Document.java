@@ -37,8 +37,8 @@ public final class Document {
   private int commasPassed;
   private final ChildIndex children = new ChildIndex(this);
 
-  // An index of each piece's start position. It is built once linear seeks have cost more than the
-  // index would.
+  // The start position of each piece, for fast seeking. This index is built only after linear seeks
+  // have cost more than building it would.
   private int[] starts = {};
   private boolean hasStarts;
   private long rowsPassed;
@@ -196,8 +196,8 @@ public final class Document {
   }
 
   /**
-   * Estimates the cost of listing a container's children. Pieces entirely inside one child cost
-   * nothing.
+   * Estimates the cost of listing a container's children. Each child counts as at most one piece of
+   * text, because the scan skips pieces that lie entirely inside a child.
    */
   long stepsToList(int container) {
     int closer = search(container + 1, Integer.MAX_VALUE, 0, 0);

@@ -49,8 +49,8 @@ public final class JsonType implements ModuleType {
   private final Text text = new Text();
   private final JsonParser parser = new JsonParser(numbers, text);
 
-  // A separate reader and buffer for saving documents. A write can make a running snapshot save a
-  // document first, while that write is still using the main buffer.
+  // A separate reader and buffer for saving documents. A running snapshot may have to save a
+  // document in the middle of a write command, while that command is using the main buffer.
   private final Document saved = new Document(new Budget());
   private final Text savedText = new Text();
 

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the large documents that a snapshot is saving incrementally. Each {@link Piece} that
- * existed when the snapshot began is written exactly once: in its turn, or just before an edit
- * replaces it.
+ * existed when the snapshot began is written exactly once. Normally that happens when the snapshot
+ * reaches the piece. If an edit is about to replace the piece, it is written early.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,8 +18,8 @@ final class PieceWalks {
   private final List<PieceWalk> walks = new ArrayList<>();
 
   /**
-   * Reserves an RDB string for the document's text, and returns a {@link Walk} that writes it piece
-   * by piece.
+   * Starts saving a large document. Reserves space for its text in the RDB, and returns a {@link
+   * Walk} that fills that space piece by piece.
    */
   Walk start(long directory, SliceSink to) {
     Check.that(!isWalked(directory), "a document is saved by one snapshot at a time");
@@ -46,8 +46,10 @@ final class PieceWalks {
   }
 
   /**
-   * Adjusts the snapshot's cursor before directory rows {@code [from, to)} are replaced by {@code
-   * added} rows.
+   * Keeps a running snapshot at the right piece when the directory rows {@code [from, to)} are
+   * replaced. Call this before the change.
+   *
+   * @param added the number of rows that replace them
    */
   void aboutToSplice(long directory, int from, int to, int added) {
     PieceWalk walk = find(directory);

@@ -34,7 +34,8 @@ public final class Comparisons implements AutoCloseable {
     if (!one.kind(value).isContainer()) {
       return Memory.equal(one.address(value), other.address(otherValue), length);
     }
-    // The canonical texts have equal length, so the other value cannot have extra children.
+    // It is enough to find each child of the first value in the second. Both texts have the same
+    // length, so the second cannot have extra children.
     boolean isObject = one.kind(value) == Kind.OBJECT;
     int otherChild = other.firstChild(otherValue);
     for (int child = one.firstChild(value); child != Document.NONE; ) {

@@ -5,10 +5,11 @@ import dev.millrace.engine.keyspace.JsonDialect;
 
 /**
  * Tracks whether the running command must behave as in RedisJSON or as in valkey-json. The code
- * asks this class at each point where the two modules differ.
+ * asks this class wherever the two modules differ.
  *
- * <p>A command that reaches such a point is rewritten for replication. If the command is replayed
- * and it is unknown which module wrote it, the command fails instead.
+ * <p>A command that depends on such a difference is <i>non-portable</i>, and is rewritten before it
+ * is replicated. When a command is replayed from a master or an AOF, the module that wrote it
+ * decides the behavior. If that module is unknown, the command fails at the first difference.
  *
  * <p>Owned by: executor thread.
  */
@@ -16,7 +17,10 @@ public final class Dialect {
 
   private JsonDialect current = JsonDialect.REDIS;
 
-  /** The exact source dialect. Unlike {@link #current}, it distinguishes all RedisJSON versions. */
+  /**
+   * The dialect of the server that wrote the command. Unlike {@link #current}, it distinguishes all
+   * RedisJSON versions.
+   */
   private JsonDialect source = JsonDialect.REDIS;
 
   private boolean isPortable = true;
@@ -69,7 +73,10 @@ public final class Dialect {
     return current;
   }
 
-  /** Whether to follow valkey-json at a point where the modules differ; see {@link #deciding}. */
+  /**
+   * Whether the command must behave as in valkey-json. Like {@link #deciding}, this marks the
+   * command as non-portable, and throws if the dialect is unknown.
+   */
   public boolean isValkey(String difference) {
     return deciding(difference) == JsonDialect.VALKEY;
   }
@@ -82,8 +89,8 @@ public final class Dialect {
   }
 
   /**
-   * Refuses a path escape if the command may come from RedisJSON before 8.6, which leaves it
-   * undecoded.
+   * Called for an escape sequence in a path. Fails the command if it may come from RedisJSON before
+   * 8.6, because those versions do not decode the escape.
    */
   void requireDecodedEscapes() {
     if (source == JsonDialect.UNKNOWN) {

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class PathParser implements AutoCloseable {
-  /** The empty member name with its colon. {@link #text} always starts with it. */
+  /**
+   * The text of a member name that is the empty string, including the quotes and the colon. The
+   * {@link #text} buffer always starts with this constant.
+   */
   static final String EMPTY_NAME = "\"\":";
 
   private static final int BYTES_MAX = 1 << 20;
@@ -80,7 +83,8 @@ public final class PathParser implements AutoCloseable {
       steps.subList(STEPS_KEPT, steps.size()).clear();
     }
     text.clear();
-    // Keep literals away from position 0, which denotes a document's root.
+    // Fill the start of the buffer, so that no literal gets position 0. That position always means
+    // a document's root.
     text.append(EMPTY_NAME);
     isLegacy = isLegacy(address, length);
     query.first = null;
@@ -197,7 +201,8 @@ public final class PathParser implements AutoCloseable {
   }
 
   private Step bareName() {
-    // valkey-json reads `$` as the root if it starts the path or follows `..` or `*.`.
+    // valkey-json reads this `$` as the root instead of a name, if it starts the path or follows
+    // `..` or `*.`. That behavior is not reproduced here.
     if (peek() == '$'
         && (at == start || (at > start + 1 && ".*".indexOf(Memory.getByte(at - 2)) >= 0))) {
       dialect.refuseValkey("an unquoted name that begins with $");
@@ -376,8 +381,9 @@ public final class PathParser implements AutoCloseable {
         if (peek() == '\'' && "u/\"".indexOf(letter) >= 0) {
           dialect.refuseValkey("this escape between single quotes");
         }
-        // RedisJSON before 8.6 does not decode an escaped quote or backslash, so check the source
-        // version. The exception is a backslash inside a filter, which every version decodes.
+        // RedisJSON before 8.6 does not decode an escaped quote or backslash, so refuse a command
+        // from such a version. An escaped backslash inside a filter is fine, because every version
+        // decodes it.
         if (letter == peek() || (letter == '\\' && nesting == 0)) {
           dialect.requireDecodedEscapes();
         }

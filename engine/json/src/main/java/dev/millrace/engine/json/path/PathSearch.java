@@ -19,8 +19,8 @@ public final class PathSearch implements AutoCloseable {
     REDIS,
     VALKEY_ELEMENT,
     /**
-     * valkey-json's rules for a non-array value: the filter tests the value itself, and sees only
-     * its direct members.
+     * valkey-json's rules for filtering a value that is not an array. The filter tests the value
+     * itself instead of its children, and can refer only to its direct members.
      */
     VALKEY_SELF
   }
@@ -35,8 +35,8 @@ public final class PathSearch implements AutoCloseable {
   private final Document literals;
 
   /**
-   * Caches the values of filter operands that start with {@code $}, which are the same for every
-   * child.
+   * Caches the values of filter operands that start with {@code $}. Such an operand does not depend
+   * on the child being tested, so it is evaluated only once.
    */
   private final Rows rootValues = new Rows(1);
 
@@ -147,7 +147,8 @@ public final class PathSearch implements AutoCloseable {
     int count = stride == 0 ? 0 : Math.ceilDiv(to - from, stride);
     int first = stride > 0 ? from : from + (count - 1) * stride;
     int element = Document.NONE;
-    // JSON text can only be scanned forward, so a negative step collects the elements first.
+    // JSON text can only be scanned forward. So for a negative step, collect the elements here and
+    // visit them in reverse below.
     for (int i = 0; i < count; i++) {
       element =
           i == 0

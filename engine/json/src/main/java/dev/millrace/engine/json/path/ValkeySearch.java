@@ -20,8 +20,8 @@ public final class ValkeySearch implements AutoCloseable {
     CHANGE,
     DELETE,
     /**
-     * For JSON.SET: a missing final member also counts as a match, with the value {@link
-     * Document#NONE}.
+     * For JSON.SET, which can add members. If the last name in the path does not exist yet, it
+     * still counts as a match, with the value {@link Document#NONE}.
      */
     SET
   }
@@ -148,8 +148,8 @@ public final class ValkeySearch implements AutoCloseable {
   }
 
   /**
-   * Selects an array slice. In valkey-json, a negative step does not change the bounds or their
-   * defaults.
+   * Selects an array slice. valkey-json computes the bounds in the same way for either direction:
+   * even with a negative step, they default to 0 and the array's size.
    */
   private boolean slice(Step slice, @Nullable Step rest, int node) {
     int size = document.size(matches.valueOf(node));

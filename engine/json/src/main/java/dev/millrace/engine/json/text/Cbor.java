@@ -19,12 +19,15 @@ public final class Cbor {
   private static final int TAG = 6;
 
   /**
-   * The low five bits of a CBOR item's first byte hold a small argument directly. From this value
-   * on, they instead encode the size of an argument in the following bytes.
+   * The low five bits of a CBOR item's first byte describe its argument. A value below 24 is the
+   * argument itself. From 24 on, the value says how many of the following bytes hold the argument.
    */
   private static final int ARGUMENT_FOLLOWS = 24;
 
-  /** The tags of typed arrays are {@code 0b010fsell}: float, signed, little-endian, width. */
+  /**
+   * The tag of a typed array has the bits {@code 0b010fsell}. Bit f means float, s means signed, e
+   * means little-endian, and ll selects the element width.
+   */
   private static final int TYPED_ARRAYS = 64;
 
   private static final int FLOAT = 16;

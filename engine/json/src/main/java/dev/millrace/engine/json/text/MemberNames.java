@@ -30,7 +30,10 @@ final class MemberNames implements AutoCloseable {
   }
 
   /**
-   * Adds a canonical name, which is at {@code address} now and at {@code position} in the output.
+   * Adds a member name in canonical form.
+   *
+   * @param position where the name starts in the output
+   * @param address where the name's bytes can be read now
    */
   void add(int position, long address, int length) {
     int row = names.add();
@@ -40,8 +43,8 @@ final class MemberNames implements AutoCloseable {
   }
 
   /**
-   * Quickly checks the names from {@code first} onwards for duplicates. False means that there are
-   * none.
+   * Whether the names from index {@code first} onwards may contain a duplicate. This quick check
+   * can give false positives, but never misses a duplicate.
    */
   boolean mayRepeat(int first) {
     if (count() - first > COMPARED_IN_PAIRS_MAX) {

@@ -154,7 +154,8 @@ final class ConfigurationReader {
         }
         roster.addReplica(master, address);
       }
-      // Old files omit the run ID. Skip the Sentinel, because it will be rediscovered.
+      // Old config files list a Sentinel without its run ID. Ignore such a line, because that
+      // Sentinel will be rediscovered.
       case "known-sentinel 4" -> {}
       case "known-sentinel 5" -> {
         Master master = master(line.get(1));

@@ -41,7 +41,10 @@ final class DuplicateInstances {
     }
   }
 
-  /** Whether the other entry is reachable and was listed by the master more recently. */
+  /**
+   * Decides which of two entries for the same replica to keep. Returns true if the first is
+   * reachable and appeared in the master's INFO more recently than the second.
+   */
   private static boolean isBetter(Replica other, Replica reporting) {
     return other.listedAt > reporting.listedAt && !other.isDown && !other.link.isBroken();
   }

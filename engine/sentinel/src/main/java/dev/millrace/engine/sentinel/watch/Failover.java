@@ -25,15 +25,17 @@ final class Failover {
     }
   }
 
-  /** The progress of a coordinated handover by the old master. */
+  /**
+   * The status of the FAILOVER command, with which this Sentinel asks the old master to hand over.
+   */
   enum Handover {
     NOT_ASKED,
     ASKED,
     AGREED,
     REFUSED,
     /**
-     * The master reported the replica as stale or unable to accept writes, so the failover is
-     * aborted.
+     * The master refused because the chosen replica is stale or cannot accept writes. The failover
+     * is aborted.
      */
     VETOED
   }

@@ -27,8 +27,8 @@ record Following(
   /** Whether a replica knows the age of its data. */
   enum Age {
     /**
-     * The replica reports no data age, as with Redis and Valkey. Only the master's INFO shows its
-     * lag.
+     * The replica does not report the age of its data; Redis and Valkey never do. Its lag is then
+     * known only from the master's INFO.
      */
     UNKNOWN,
     /**

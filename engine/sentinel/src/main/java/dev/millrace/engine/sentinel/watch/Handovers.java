@@ -5,8 +5,9 @@ import dev.millrace.engine.sentinel.watch.Failover.Handover;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
- * Asks a healthy master to hand over with the FAILOVER command. The master pauses writes until the
- * replica has caught up, whereas promoting the replica directly could lose writes.
+ * Uses the FAILOVER command to make a healthy master hand over to a replica. No write is lost,
+ * because the master pauses writes until the replica has caught up. Promoting the replica directly
+ * could lose writes.
  */
 final class Handovers {
   /** How long a master may pause writes. */
@@ -85,15 +86,19 @@ final class Handovers {
     return clock.since(failover.stateSince) > pause(master) * 2;
   }
 
-  /** Aborts an agreed handover, so that it cannot complete later. */
+  /**
+   * Sends FAILOVER ABORT for a handover that the master has accepted, so that it cannot complete
+   * later.
+   */
   void cancel(Master master, Failover failover) {
     refuse(master, failover, "the replica did not become the master in time");
     master.link.send(Orders.command(master, "FAILOVER", "ABORT"), reply -> {});
   }
 
   /**
-   * Disconnects the old master's clients, so that they discover the new one. An old master that
-   * still accepts writes is demoted immediately, because those writes would be lost.
+   * Disconnects the old master's clients after a promotion, so that they discover the new master.
+   * If the old master did not hand over, it may still accept writes that would be lost. So it is
+   * also made a replica at once, if that is safe.
    */
   void settle(Master master, Failover failover) {
     if (failover.handover == Handover.AGREED) {
@@ -105,9 +110,11 @@ final class Handovers {
   }
 
   /**
-   * Whether the old master may be made a replica without waiting for its next INFO. That replaces
-   * its dataset, and a restarted server may hold unrelated keys. So a restarted server qualifies
-   * only if it backs up its dataset first.
+   * Whether the old master may be made a replica without waiting for its next INFO.
+   *
+   * <p>Becoming a replica destroys a server's dataset. If the server has restarted, it may hold
+   * unrelated keys. So a restarted server qualifies only if it backs up its dataset before
+   * replacing it.
    */
   private static boolean mayConvertAtOnce(Master master) {
     return master.restart == null || master.report.origin().savesReplacedData();

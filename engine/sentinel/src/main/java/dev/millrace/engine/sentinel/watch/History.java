@@ -16,8 +16,8 @@ record History(String id, long offset, String formerId, long formerEnd) {
   }
 
   /**
-   * Returns how far this server has got in the other replication history, as an offset. Returns -1
-   * if the two histories are unrelated.
+   * Returns the offset up to which this server's data belongs to the other replication history.
+   * Returns -1 if the two histories are unrelated.
    */
   long commonWith(History other) {
     if (id.equals(other.id)) {
@@ -33,8 +33,8 @@ record History(String id, long offset, String formerId, long formerEnd) {
   }
 
   /**
-   * Whether this replication history continues the other, so a server on the other could follow
-   * without data loss.
+   * Whether this replication history continues the given one. That is so if both have the same ID,
+   * or if this history branched off after the other's last write.
    */
   boolean continues(History other) {
     return id.equals(other.id) || formerId.equals(other.id) && other.offset < formerEnd;

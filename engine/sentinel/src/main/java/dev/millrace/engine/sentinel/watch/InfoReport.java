@@ -63,7 +63,10 @@ record InfoReport(
    */
   record Listed(String host, int port, long lagMillis) {}
 
-  /** Parses INFO. For a master, the replica-only fields keep their previous values. */
+  /**
+   * Parses an INFO reply. A master does not report the replica-only fields, so those are copied
+   * from the previous report.
+   */
   static InfoReport read(String text, InfoReport before) {
     Map<String, String> fields = new HashMap<>();
     List<Listed> replicas = new ArrayList<>();

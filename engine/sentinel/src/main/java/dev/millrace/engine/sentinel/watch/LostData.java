@@ -47,8 +47,9 @@ final class LostData {
     if (replica.isDown || !holdsOld || now.history().continues(its.history())) {
       return false;
     }
-    // If the restarted master shares no replication ID with the replica, it has lost its data. That
-    // does not hold for Redis or Valkey with an AOF, which restores the data but not the IDs.
+    // A restarted master that shares no replication ID with the replica has lost its data. Skip
+    // this test for Redis or Valkey with an AOF, because loading their AOF restores the data but
+    // not the IDs.
     boolean losesIds =
         now.origin().mayHaveLostIds() && !(now.isMillrace() && master.lastRecognized.isMillrace());
     if (!losesIds && its.keys() > 0 && Collections.disjoint(now.historyIds(), its.historyIds())) {

@@ -40,9 +40,9 @@ final class Master extends Server {
   @Nullable Failover failover;
 
   /**
-   * The time at which this or another Sentinel last started a failover. The next attempt must wait,
-   * and that wait is logged only once: {@link #delayLoggedFor} holds the value for which it was
-   * logged.
+   * When this or another Sentinel last started a failover. The next attempt is delayed from this
+   * time. To log that delay only once, {@link #delayLoggedFor} remembers the start time that was
+   * last logged.
    */
   long failoverAt = Clock.NEVER;
 
@@ -54,7 +54,10 @@ final class Master extends Server {
   /** The master's last restart, kept only until it is known whether the data survived. */
   @Nullable Restart restart;
 
-  /** Old addresses of replicas that have moved, kept while the master still lists them. */
+  /**
+   * The old addresses of replicas that have moved. An address stays here for as long as the
+   * master's INFO still lists it.
+   */
   final List<Address> left = new ArrayList<>();
 
   /** The time of the last warning about too many replicas or Sentinels. */

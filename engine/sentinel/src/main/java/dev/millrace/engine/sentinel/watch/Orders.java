@@ -25,7 +25,10 @@ final class Orders {
     return change(replica, List.of("NO", "ONE"));
   }
 
-  /** Rewrites the config of a server that changed its own role, and disconnects its clients. */
+  /**
+   * Finishes a role change that a server has made itself, through FAILOVER. Sends it CONFIG REWRITE
+   * and disconnects its clients.
+   */
   void settle(Server server) {
     change(server, List.of());
   }

@@ -11,7 +11,10 @@ final class Peer extends Instance {
   /** The peer's vote for the failover leader. */
   Vote vote = Vote.NONE;
 
-  /** When the peer was last queried, when it replied, and the epoch of the last vote request. */
+  /**
+   * When this Sentinel last asked the peer whether the master is down. {@link #toldAt} is when the
+   * peer last replied, and {@link #soughtEpoch} is the last epoch in which its vote was requested.
+   */
   long askedAt = Clock.NEVER;
 
   long toldAt;

@@ -27,8 +27,9 @@ final class Promotion {
 
   void choose(Master master, Failover failover) {
     long moment = clock.period(Period.PING);
-    // If the master is down, use INFO reports from after the failure, whose offsets are final.
-    // Otherwise any recent report will do.
+    // Wait briefly for fresh INFO reports from the replicas. If the master is down, the reports
+    // should be from after the failure, because only then are the offsets final. Otherwise any
+    // recent report will do.
     long fresh = master.isDown ? master.downSince : failover.stateSince - moment;
     if (clock.since(failover.stateSince) <= moment && !ReplicaChoice.isInformed(master, fresh)) {
       return;

@@ -28,16 +28,16 @@ final class Recognition {
     } else if (server.report.isLoading()) {
       return;
     } else if (server.report.keys() == 0 && !replicatesElsewhere(server)) {
-      // Accept an empty server, which has nothing to lose. Do not remember its identity, because it
-      // may get unrelated keys at any moment.
+      // Treat an empty server as ours, because it has no data to lose. Do not remember it as
+      // recognized: it may get unrelated keys at any moment, so each report must be checked again.
       server.kinship = Kinship.OURS;
     } else if (hasOnlyStrayWrites(server)
         && server.report.origin().savesReplacedData()
         && !replicatesElsewhere(server)) {
-      // This server started empty at the old master's address, and clients with that stale address
-      // are writing to it. Accept it, so that it is made a replica. Its data might be another
-      // application's, so this is safe only because it makes a backup first. Do not record its
-      // replication IDs, which are unrelated to the master's.
+      // This server started empty at the old master's address, and its keys probably come from
+      // clients that still use that address. Treat it as ours, so that it is made a replica. The
+      // keys could also be another application's, so this is safe only because the server backs
+      // them up first. Do not record its replication IDs, which are unrelated to the master's.
       server.kinship = Kinship.OURS;
     } else {
       server.kinship = server.master().lineage.isKnown() ? Kinship.UNRELATED : Kinship.UNKNOWN;
@@ -70,10 +70,12 @@ final class Recognition {
   }
 
   /**
-   * Whether this server is trusted simply because it is the master that this Sentinel announces to
-   * clients. There are two exceptions, which apply once the master's replication IDs are known. A
-   * restarted master is not trusted until {@link LostData} has checked it. A master with keys is
-   * not trusted while it is down or being failed over.
+   * Whether this server is the monitored master and needs no further proof of its identity.
+   * Normally the master needs none, because this Sentinel directs clients to it.
+   *
+   * <p>Once the master's replication IDs are known, proof is required in two cases. The first is a
+   * master that has restarted and is not yet checked by {@link LostData}. The second is a master
+   * that has keys and is down or being failed over.
    */
   private static boolean isAnnouncedMaster(Server server) {
     return server instanceof Master master
@@ -102,9 +104,9 @@ final class Recognition {
     if (follows(server, master.address) || follows(server, master.currentAddress())) {
       return true;
     }
-    // The server may be configured to follow one of our replicas. That counts only while its
-    // replication link is down. If it were really connected to our replica, its replication ID
-    // would already have identified it.
+    // Also accept a server that is configured to follow one of our replicas, but only while its
+    // replication link is down. With the link up, it would have one of our replication IDs and
+    // would have been recognized earlier.
     return !server.report.following().isLinkUp()
         && master.replicas.stream()
             .anyMatch(one -> one.kinship != Kinship.UNRELATED && follows(server, one.address));
@@ -117,8 +119,9 @@ final class Recognition {
   }
 
   /**
-   * Whether this looks like a known Redis or Valkey server after a restart. Loading an AOF drops
-   * its replication IDs, so the check uses its config file and key count instead.
+   * Whether this looks like one of our Redis or Valkey servers after a restart. Such a server loses
+   * its replication IDs when it loads an AOF. So it is recognized by its config file and key count
+   * instead.
    */
   private boolean resemblesRestartedStockServer(Server server) {
     InfoReport now = server.report;
@@ -135,16 +138,19 @@ final class Recognition {
   }
 
   /**
-   * Whether a restarted server has a plausible number of keys. The references are its own previous
-   * count and the master's count. It must have at least half of the smaller count, and at most
-   * twice the larger. A count of -1 means unknown.
+   * Whether a restarted server has a plausible number of keys. The number is compared with two
+   * counts: the server's own before the restart, and the master's. It must be at least half of the
+   * smaller count, and at most twice the larger. A count of -1 means unknown.
    */
   private static boolean hasPlausibleSize(long keys, long own, long masters) {
     long fewest = own < 0 || masters < 0 ? Math.max(own, masters) : Math.min(own, masters);
     return keys > 0 && 2 * keys >= fewest && keys <= 2 * Math.max(own, masters);
   }
 
-  /** Whether the server is connected to a foreign master, or has only foreign replicas. */
+  /**
+   * Whether an unrecognized server is part of another replication setup: it is connected to some
+   * master, or it has replicas and none of them is ours.
+   */
   private boolean replicatesElsewhere(Server server) {
     InfoReport report = server.report;
     if (report.role() == Role.REPLICA && report.following().isLinkUp()) {

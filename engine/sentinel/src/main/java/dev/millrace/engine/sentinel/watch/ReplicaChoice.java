@@ -79,24 +79,25 @@ final class ReplicaChoice {
   }
 
   /**
-   * Whether the replica's data is too old for a promotion. A connected replica may lag by only as
-   * much time as a replica may be disconnected.
+   * Whether the replica's data is too old for a promotion: it has been disconnected for too long,
+   * or lags too far behind. The same time limit applies to both.
    */
   private boolean isTooOld(Replica replica) {
     Master master = replica.master();
     if (master.role == Role.REPLICA) {
       return false;
     }
-    // While the master is up, also reject a replica that reports stale data, because the failover
-    // can wait.
+    // While the master is up, the failover is not urgent. So in that case also reject a replica
+    // that reports its own data as stale.
     return (!master.isDown && replica.report.following().age() == Following.Age.STALE)
         || wasAwayTooLong(replica)
         || reportedLag(replica) > master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
   }
 
   /**
-   * The replica's lag as last reported by the master; 0 if it has caught up or reports its own data
-   * age.
+   * Returns the replica's lag according to the master's last INFO. Returns 0 if the replica has
+   * caught up since. Also returns 0 if the replica reports the age of its data itself, because that
+   * value is used instead.
    */
   private static long reportedLag(Replica replica) {
     Following following = replica.report.following();
@@ -109,16 +110,17 @@ final class ReplicaChoice {
   private boolean wasAwayTooLong(Replica replica) {
     Master master = replica.master();
     long downTime = master.isDown ? clock.since(master.downSince) : 0;
-    // Apply no limit if the master has itself become a replica. It will not recover by itself, so
-    // rejecting its replicas would gain nothing.
+    // If the master has itself become a replica, allow any disconnection time. That master will not
+    // recover without a failover, so rejecting its replicas would gain nothing.
     return master.role != Role.REPLICA
         && replica.report.linkDownMillis()
             > downTime + master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
   }
 
   /**
-   * Whether the replica may never have synced with the current master. Promoting such a replica
-   * would discard all of that master's writes when the master returns, not just the latest ones.
+   * Whether the replica may never have synced with the current master. Promoting it would lose
+   * every write that this master ever accepted, not just the latest ones. The master would discard
+   * them when it returns as a replica.
    */
   private static boolean isStale(Replica replica) {
     Master master = replica.master();
@@ -129,8 +131,8 @@ final class ReplicaChoice {
     if (replica.role == Role.MASTER || (report.keys() == 0 && master.lastRecognized.keys() > 0)) {
       return true;
     }
-    // The replica may have been connected until the last failover, and just not have synced with
-    // the new master yet. Such a replica does not count as stale.
+    // Do not count a replica as stale if it has merely lost its link. It may have been connected
+    // until the last failover, and not have reached the new master yet.
     boolean hasLostItsLink =
         !report.following().isLinkUp()
             && report.linkDownMillis() >= 0
@@ -152,15 +154,16 @@ final class ReplicaChoice {
         && clock.since(replica.link.availableAt) <= ping
         && replica.report.following().priority() != 0
         && clock.since(replica.reportedAt) <= report
-        // Drop a replica that was disconnected for too long, unless it reports the age of its data.
-        // An operator may then accept the loss and force a failover to it.
+        // Rule out a replica that was disconnected for too long, unless it reports the age of its
+        // data. If the age is known, an operator may accept the loss and force a failover to that
+        // replica.
         && (replica.report.following().age() != Following.Age.UNKNOWN || !wasAwayTooLong(replica));
   }
 
   /**
-   * Chooses one replication history for ranking the candidates, because offsets of different
-   * histories are not comparable. It is the master's last history if any candidate shares that.
-   * Otherwise it is the history that most candidates have.
+   * Chooses the replication history in which the candidates' offsets are compared. Offsets of
+   * different histories are not comparable. Prefers the master's last history. If no candidate
+   * shares it, uses the most common history among the candidates.
    */
   private static History history(Master master, List<Replica> candidates) {
     Restart restart = master.restart;

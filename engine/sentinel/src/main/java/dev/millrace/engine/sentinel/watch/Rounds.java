@@ -32,7 +32,8 @@ final class Rounds {
     for (Master master : roster.masters()) {
       tick(master);
       if (!tilt.isOn()) {
-        // Run the inquiry before counting the quorum, because it expires stale replies from peers.
+        // Inquiry.tick discards the other Sentinels' stale replies, so it must run before the
+        // quorum is counted.
         inquiry.tick(master);
         judgement.count(master);
         failovers.tick(master);

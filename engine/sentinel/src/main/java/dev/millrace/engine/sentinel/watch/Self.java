@@ -32,7 +32,10 @@ final class Self {
   /** The current epoch: the greatest seen so far. */
   long epoch;
 
-  /** The current epoch is on disk once the {@link StateFileWriter} has saved this change number. */
+  /**
+   * The change number that the {@link StateFileWriter} assigned to the last update of the epoch. It
+   * is used to check whether the epoch is on disk.
+   */
   long epochChange;
 
   String announcedIp = "";

@@ -61,8 +61,8 @@ final class Succession {
   }
 
   /**
-   * Re-adds a replica under the new master. It keeps its run ID, so that it is recognized at a new
-   * address.
+   * Registers a replica again under the new master. The new entry keeps the run ID, so that the
+   * replica is still recognized if it moves to another address.
    */
   private void addReplica(
       Master master, Address address, String runId, InfoReport lastRecognized, Past past) {

@@ -97,8 +97,8 @@ final class Turns {
       replica.turn = Turn.IN_PROGRESS;
       events.tell(Level.NOTICE, "+slave-reconf-inprog", replica);
     }
-    // Count a stuck replica as done: its link will never come up, and clients should not wait for
-    // it.
+    // Also count a replica as done if it is stuck at a command that it cannot execute. Its link
+    // will never come up, and clients should not wait for it.
     if (replica.turn == Turn.IN_PROGRESS
         && ((following.isLinkUp() && following.age() != Following.Age.STALE)
             || following.isStuck())) {

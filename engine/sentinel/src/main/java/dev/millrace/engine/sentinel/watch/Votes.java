@@ -12,7 +12,10 @@ import java.util.stream.Stream;
  * is on disk.
  */
 final class Votes {
-  /** The maximum random delay, which keeps Sentinels from all voting for themselves. */
+  /**
+   * The maximum random delay before a failover attempt. Without the delay, all Sentinels would
+   * start at once and each would vote for itself.
+   */
   static final int MAX_DELAY = 1_000;
 
   private final World world;
@@ -76,7 +79,8 @@ final class Votes {
   }
 
   /**
-   * Whether the vote is split: no candidate can win this epoch, but enough voters are reachable.
+   * Whether the vote is split: enough Sentinels are reachable to elect a leader, but no candidate
+   * can still get enough votes in this epoch.
    */
   boolean areSplit(Master master, long epoch) {
     Map<String, Integer> votes = count(master, epoch);
