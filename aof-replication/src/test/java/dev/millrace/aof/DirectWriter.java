@@ -9,7 +9,8 @@ import java.nio.ByteBuffer;
  */
 final class DirectWriter {
   /**
-   * The underlying writer. It does not fsync or seal segments until {@link #complete} is called.
+   * The underlying writer. A test can use it directly to postpone fsyncs and the sealing of
+   * segments until {@link #complete} is called.
    */
   final LogWriter deferred;
 

@@ -67,7 +67,10 @@ class FileChecksTest {
     }
   }
 
-  /** Advances the clock by seven hours and scrubs everything a few bytes at a time. */
+  /**
+   * Advances the clock by seven hours, and then lets the background check ({@link Scrub}) verify
+   * all files in small steps.
+   */
   private void scrubForLong() throws IOException {
     fixture.millis += TimeUnit.HOURS.toMillis(7);
     for (long read = 0; read < 2 * store.used(); read += 7) {

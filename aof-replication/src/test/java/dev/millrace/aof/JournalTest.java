@@ -323,8 +323,8 @@ class JournalTest {
       drain();
       AtomicInteger failing = new AtomicInteger(3);
       store.syncFindsNoRoom = name -> name.startsWith("stream-") && failing.getAndDecrement() > 0;
-      // With appendfsync always, the fsync after the write fails. With everysec, the fsync at the
-      // segment roll fails.
+      // Trigger a failing fsync. With appendfsync always, the write triggers it. With everysec, the
+      // switch to a new segment does.
       append(stream.next());
       control(StreamEvent.Kind.ROLL, "");
       await().pollInSameThread().until(() -> ring.flush() && durable.get() == stream.end());

@@ -8,8 +8,8 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 
 /**
- * An in-memory AOF for tests. The test thread writes it step by step, in place of the {@link
- * Journal} thread.
+ * An in-memory AOF for tests. No {@link Journal} thread runs. Instead, the test itself performs
+ * each write.
  */
 final class LogFixture {
   static final LogOptions OPTIONS =

@@ -298,7 +298,7 @@ class LogRecoveryTest {
     return Arrays.copyOf(Arrays.copyOf(whole, from), whole.length);
   }
 
-  /** Asserts that a truncated AOF loads with a warning, and only with aof-load-truncated yes. */
+  /** Asserts that a truncated AOF needs aof-load-truncated yes, and then loads with a warning. */
   private void expectLostEnd(LogFixture fixture, MemoryStore store, long expected)
       throws IOException {
     String when = "an end at " + expected;
@@ -314,7 +314,7 @@ class LogRecoveryTest {
     assertThat(log.recovery().report())
         .anyMatch(line -> line.contains("aof-load-truncated is yes"));
     assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(expected);
-    // New writes reuse the lost offsets, so the old checksums must no longer apply.
+    // New writes reuse the offsets of the lost data, whose checksums must now be ignored.
     LogFixture next = new LogFixture(store.copy(), ledger.reopened(), LogFixture.OPTIONS);
     assertThat(next.log.recovery().report()).as(when).isEmpty();
     next.write(TestStream.select(1));
@@ -410,7 +410,7 @@ class LogRecoveryTest {
         .contains("somebody-elses.txt");
   }
 
-  /** Simulates an older version's crash between sealing a segment and creating the next one. */
+  /** Seals the last segment but creates no next one, as a crash of an older release could. */
   static void sealWithoutSuccessor(LogFixture fixture) throws IOException {
     byte[] manifest = fixture.store.get(MANIFEST);
     fixture.writer.roll(0);

@@ -100,7 +100,8 @@ class LogRollbackTest {
     assertThat(fixture.log.bases()).allMatch(base -> base.offset() <= fork.offset());
     assertThat(fixture.log.history().idIsOwn()).isFalse();
 
-    // Append the new master's writes; a restart must recover both the old and the new bytes.
+    // Append the new master's writes. A restart must recover them, together with the data from
+    // before the divergence point.
     TestStream masters = new TestStream(8);
     DirectWriter writer = new DirectWriter(fixture.log);
     writer.write(ByteBuffer.wrap(masters.add(TestStream.select(0))));

@@ -13,8 +13,8 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests recovery from zeroed disk sectors at the end of the AOF, where the ledger has no checksum
- * yet.
+ * Tests recovery when a disk sector near the end of the AOF reads as zeros. The ledger has no
+ * checksum for that part of the AOF yet.
  */
 class LostSectorTest {
 

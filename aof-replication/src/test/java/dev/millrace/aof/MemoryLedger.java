@@ -59,7 +59,7 @@ class MemoryLedger implements Ledger {
 
   @Override
   public void append(LedgerRecord record) {
-    // Round-trip through the codec, so that every test also exercises it.
+    // Encode and decode each record, so that every test also exercises the codec.
     LedgerRecord read = LedgerCodec.decode(java.nio.ByteBuffer.wrap(LedgerCodec.encode(record)));
     if (!record.equals(read)) {
       throw new AssertionError(record + " was read back as " + read);

@@ -26,10 +26,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory disk that simulates faults. A power failure may lose any unsynced page or directory
- * change, each independently. A lost page in the middle of appended data reads as zeros. The disk
- * can also fill up or fail. An fsync that fails with ENOSPC drops the dirty pages. For use by one
- * thread at a time.
+ * An in-memory disk that simulates faults.
+ *
+ * <p>A power failure may lose any combination of the pages and directory changes that were not
+ * fsynced. If a page in the middle of appended data is lost, it reads as zeros. The disk can also
+ * fill up or fail. An fsync that fails with ENOSPC drops the dirty pages.
+ *
+ * <p>For use by one thread at a time.
  */
 final class MemoryStore implements SegmentStore {
   private static final int PAGE = 512;
@@ -53,7 +56,10 @@ final class MemoryStore implements SegmentStore {
     private final List<Write> unforced = new ArrayList<>();
   }
 
-  /** A write at a position, or a truncation to that length if {@code bytes} is null. */
+  /**
+   * A change to a file. It writes the bytes at the position. If the bytes are null, it truncates
+   * the file at the position instead.
+   */
   private static final class Write {
     private final int position;
     private final byte @Nullable [] bytes;
@@ -83,7 +89,10 @@ final class MemoryStore implements SegmentStore {
   Observer observer = operation -> {};
   Predicate<String> syncFails = name -> false;
 
-  /** Selects files whose fsync fails with ENOSPC, as on a volume that allocates space late. */
+  /**
+   * Selects the files whose fsync fails with ENOSPC. This happens on volumes that allocate space
+   * only when data is flushed.
+   */
   Predicate<String> syncFindsNoRoom = name -> false;
 
   int syncs;
@@ -319,7 +328,8 @@ final class MemoryStore implements SegmentStore {
         throw new IOException("Input/output error");
       }
       if (syncFindsNoRoom.test(name)) {
-        // As on Linux, the pages are now marked clean and the next fsync succeeds.
+        // Behave like Linux: a failed fsync marks the unwritten pages as clean, so the next fsync
+        // succeeds without writing them.
         inode.unforced.clear();
         throw new DiskFullException("no room for " + name, new IOException("full"));
       }

@@ -55,7 +55,7 @@ class PowerCutTest {
     fixture.store.syncFindsNoRoom = name -> true;
     assertThatThrownBy(fixture.writer::sync).isInstanceOf(DiskFullException.class);
     fixture.store.syncFindsNoRoom = name -> false;
-    // The data is still in the page cache, so the file appears complete.
+    // The fsync failed, but the data is still in the page cache, so the file looks complete.
     SegmentedLog found =
         LogFixture.open(fixture.store, fixture.ledger.reopened(), LogFixture.OPTIONS);
     assertThat(LogFixture.replayed(found, 0)).isEqualTo(units.bytes());
@@ -78,8 +78,8 @@ class PowerCutTest {
   }
 
   /**
-   * The writer only requests fsyncs and the sealing of segments. This says how soon the test
-   * carries out those requests.
+   * How soon the test fsyncs and seals segments. The AOF writer only requests these steps, and the
+   * test performs them.
    */
   private enum Syncing {
     AT_ONCE,

@@ -293,8 +293,8 @@ class SegmentCompressionTest {
   @Test
   void l5_compressedSegmentsOfAnotherHistoryAreRemoved() throws IOException {
     compressedHistory(SMALL);
-    // Simulate a full sync by an older release, which leaves the compressed files behind. The new
-    // AOF happens to start where those files end.
+    // Simulate a full sync by an older release, which does not delete the old compressed segments.
+    // The new AOF starts exactly where they end, so they appear to belong to it.
     ledger.append(new LedgerRecord.Restarted(log.bases().getFirst().offset(), 0));
     ledger.sync();
     MemoryStore disk = store.copy();

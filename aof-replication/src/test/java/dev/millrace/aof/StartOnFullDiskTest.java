@@ -50,7 +50,10 @@ class StartOnFullDiskTest {
     }
   }
 
-  /** Opens the AOF twice on the full disk, then checks that writes resume once there is space. */
+  /**
+   * Checks that two startups in a row succeed on a full disk, and that writes work again once space
+   * is available.
+   */
   private static void expectToBeOpenedOnAFullDisk(MemoryStore store, MemoryLedger first)
       throws IOException {
     MemoryLedger ledger = first;

@@ -102,7 +102,8 @@ class BacklogConcurrencyTest {
       if (random.nextInt(4) != 0) {
         backlog.publish();
       }
-      // Allow one append beyond the limit, because readers acquire and release holds concurrently.
+      // The backlog may exceed its limit by one append (3000 bytes), because readers concurrently
+      // acquire and release the holds that prevent trimming.
       assertThat(backlog.held().lengthBytes()).isLessThanOrEqualTo(backlog.limitBytes() + 3000);
       if (!backlog.hasRoom(3000)) {
         backlog.publish();
@@ -133,8 +134,9 @@ class BacklogConcurrencyTest {
   }
 
   /**
-   * Reads like a replica's sender: passes each {@link BlockSlice} to another thread, which releases
-   * it. Skips trimmed bytes.
+   * Reads the backlog the way a master does when it feeds a replica. Each {@link BlockSlice} is
+   * passed to another thread, which releases it. If the reader falls behind, it skips the bytes
+   * that were trimmed.
    */
   private long handOn(
       Backlog backlog,

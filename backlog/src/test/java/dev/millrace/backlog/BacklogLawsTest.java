@@ -167,15 +167,15 @@ class BacklogLawsTest {
       BacklogReader reader = requireNonNull(backlog.openReader(0));
       while (backlog.hasRoom(BLOCK)) {
         BacklogTest.fill(backlog, BLOCK);
-        // Without retention, publishing would trim the block immediately.
+        // Retain the block until the reader has it. Otherwise publish() would trim it at once.
         backlog.retain(2 * BLOCK);
         backlog.publish();
         slices.add(requireNonNull(reader.next(BLOCK)));
         backlog.retain(0);
         assertThat(slices.size()).as("never stopped").isLessThan(50);
       }
-      // memoryBytes() includes the trimmed blocks that are still referenced, in addition to the
-      // live backlog. The trimmed blocks alone can reach limitBytes plus one block.
+      // Allow twice the limit, because memoryBytes() counts both the live backlog and the trimmed
+      // blocks that readers still reference. Those blocks alone can exceed the limit by one block.
       assertThat(backlog.memoryBytes()).isLessThanOrEqualTo(2 * backlog.limitBytes());
       reader.close();
       slices.forEach(BlockSlice::release);

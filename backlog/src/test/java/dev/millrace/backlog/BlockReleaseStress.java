@@ -18,7 +18,10 @@ import org.openjdk.jcstress.infra.results.II_Result;
 public class BlockReleaseStress {
   private final Block block = new Block(4096);
 
-  /** Starts with a block that holds the value 1. The backlog and one reader reference it. */
+  /**
+   * Creates a block that contains the value 1. The block has two references: one from the backlog,
+   * and one from a reader.
+   */
   public BlockReleaseStress() {
     BlockMemory.ALL.set(ValueLayout.JAVA_INT_UNALIGNED, block.address(), 1);
     block.begin(1);

@@ -44,8 +44,8 @@ class PaceTest {
     assertThat(waiting.sleepers()).isZero();
     ring.publish(ring.next());
     ring.publish(ring.next());
-    // After the batching delay, the waiter consumes both events. It then waits out a second delay
-    // and blocks until signalled.
+    // The consumer thread sleeps for the batching delay, and then takes both events. After a second
+    // delay without events, it blocks until it is signalled.
     await().until(() -> waiting.sleepers() == 1);
     assertThat(reached).hasValue(1);
     assertThat(tookNanos.get()).isGreaterThan(SECOND / 20);

@@ -31,8 +31,8 @@ class ReplicationHistoryTest {
   void shouldAcceptThePreviousIdUpToTheDivergencePoint() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 1000);
     assertThat(history).isEqualTo(own(B, new Earlier(A, 1000)));
-    // A replica at offset 1000 has exactly the bytes that both histories share. Its PSYNC asks for
-    // byte 1001, which is the value of second_repl_offset.
+    // The histories diverge at offset 1000, so a replica at that offset can still resume. Its PSYNC
+    // would ask for byte 1001, which matches Redis's second_repl_offset.
     assertThat(history.covers(A, 1000)).isTrue();
     assertThat(history.covers(A, 1001)).isFalse();
     assertThat(history.covers(B, 1001)).isTrue();
@@ -99,8 +99,8 @@ class ReplicationHistoryTest {
     assertThat(own.nameOfStream(11)).isEqualTo(B);
     assertThat(own.adopt(C, 10).earlier()).containsExactly(new Earlier(A, 10), new Earlier(B, 10));
     assertThat(own.adopt(C, 11).earlier()).containsExactly(new Earlier(B, 11), new Earlier(A, 10));
-    // ID C came from the master, so it is reported even though nothing was written under it. The
-    // master may no longer recognize our older IDs.
+    // An ID that came from the master is reported even before anything is written under it, because
+    // the master may no longer recognize our older IDs.
     assertThat(own.adopt(C, 11).nameOfStream(11)).isEqualTo(C);
     assertThat(ReplicationHistory.startingWith(A).nameOfStream(0)).isEqualTo(A);
   }

@@ -15,9 +15,10 @@ import picocli.CommandLine.Option;
 
 /**
  * Measures how long it takes to copy 1,000 bytes from memory that has not been accessed for a long
- * time. One thread copies at the pace of a rate-limited snapshot, without a server or a file. A
- * snapshot has to make such copies, so it costs at least this much. On some virtual machines, the
- * copies are most of a snapshot's cost.
+ * time. Every snapshot makes such copies, so this is a lower bound for its cost. On some virtual
+ * machines, the copies are most of that cost.
+ *
+ * <p>One thread copies at the pace of a rate-limited snapshot. No server or file is involved.
  */
 @Command(
     name = "bench/cold-copies",

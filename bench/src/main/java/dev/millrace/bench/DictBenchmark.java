@@ -37,7 +37,10 @@ public class DictBenchmark {
   private static final long SEED = 0x4d696c6cL;
   private static final int ENTRY_BYTES = Requests.KEY_BYTES + 8;
 
-  /** A random access order over the present keys and an equal number of absent ones. */
+  /**
+   * The random order in which keys are looked up. It is used both for the keys in the map and for
+   * an equal number of missing keys.
+   */
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class Keys {

@@ -25,7 +25,10 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Parsing a JSON document of 300 bytes, and parsing and evaluating a path in it. */
+/**
+ * Measures how long it takes to parse a 300-byte JSON document, and to parse and evaluate a JSON
+ * path.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

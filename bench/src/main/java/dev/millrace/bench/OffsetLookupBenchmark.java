@@ -78,8 +78,8 @@ public class OffsetLookupBenchmark {
   }
 
   /**
-   * Opens and closes an AOF transfer, including the reference that protects its segments from
-   * deletion.
+   * Opens and closes an AOF transfer. This includes pinning the segments so that they are not
+   * deleted.
    */
   @Benchmark
   public long log() throws IOException {

@@ -72,7 +72,10 @@ public class ReplicationBenchmark {
     }
   }
 
-  /** A replica for which the benchmark acts as the master over a socket. */
+  /**
+   * A replica server. The benchmark pretends to be its master, and sends it the replication stream
+   * over a socket.
+   */
   @State(Scope.Thread)
   public static class Replica {
     /** An empty RDB file, without a checksum. */

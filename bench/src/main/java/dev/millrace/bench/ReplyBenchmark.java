@@ -98,7 +98,10 @@ public class ReplyBenchmark {
     return flushed();
   }
 
-  /** A single reply per flush, which shows the cost of acquiring and returning a buffer. */
+  /**
+   * Flushes after every reply, to measure the cost of taking a buffer from the pool and returning
+   * it.
+   */
   @Benchmark
   public long okAlone() {
     replies.ok();

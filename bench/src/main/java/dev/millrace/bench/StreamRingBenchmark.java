@@ -66,8 +66,8 @@ public class StreamRingBenchmark {
   }
 
   /**
-   * Measures publishing without waiting for the consumer. If the ring is full, the offset is left
-   * for a later event.
+   * Measures publishing an offset without waiting for the consumer. If the ring is full, a later
+   * event announces the offset instead.
    */
   @Benchmark
   public boolean announce() {

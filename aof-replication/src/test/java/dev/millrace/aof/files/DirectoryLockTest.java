@@ -63,8 +63,8 @@ class DirectoryLockTest {
             throw new java.io.UncheckedIOException(e);
           }
         });
-    // The second process must still be waiting after 1200 ms. If the owner were not shutting down,
-    // it would have given up by then.
+    // The second process would normally give up within 1200 ms. It must keep waiting here, because
+    // the lock's owner is shutting down.
     assertThatThrownBy(() -> next.get(1200, TimeUnit.MILLISECONDS))
         .isInstanceOf(java.util.concurrent.TimeoutException.class);
     first.close();

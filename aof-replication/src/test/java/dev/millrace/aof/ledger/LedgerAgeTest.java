@@ -71,8 +71,8 @@ class LedgerAgeTest {
     }
     assertThat(most).isLessThan(RECORDS_MAX);
 
-    // After compaction, the checkpoints must still cover every byte. The more recent a checkpoint
-    // is, the shorter the period that it may span.
+    // Compaction merges checkpoints, but together they must still cover every byte. Each one may
+    // span at most 1/200 of its age, so recent ones stay precise.
     long now = BEGAN + YEAR_SECONDS * 1000L;
     long end = 0;
     for (LedgerRecord record : digest.records()) {

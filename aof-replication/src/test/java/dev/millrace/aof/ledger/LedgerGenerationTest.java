@@ -29,8 +29,8 @@ class LedgerGenerationTest {
     try (LedgerGeneration generation = LedgerGeneration.create(directory)) {
       generation.append(record);
       generation.complete();
-      // Expect exactly the two preallocated files. This fails if Chronicle changes its file names
-      // or maps a larger size.
+      // The directory must hold only the two files that we preallocated, at their original sizes.
+      // This fails if a new Chronicle version uses other names or larger files.
       assertThat(fileSizes()).containsExactlyInAnyOrder(128L << 10, 1280L << 10);
     }
     List<LedgerRecord> read = new ArrayList<>();

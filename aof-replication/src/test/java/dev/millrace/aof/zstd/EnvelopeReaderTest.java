@@ -92,7 +92,8 @@ class EnvelopeReaderTest {
     int refused = 0;
     for (int round = 0; round < 1500; round++) {
       byte[] changed = encoded.clone();
-      // Half of the faults target the small frames, to hit headers more often.
+      // In every other round, corrupt the first 250 bytes. The frames there are small, so a frame
+      // header is hit more often.
       int at = random.nextInt(STREAM.length, round % 2 == 0 ? 250 : encoded.length);
       switch (round % 3) {
         case 0 -> changed[at] ^= (byte) (1 << random.nextInt(8));

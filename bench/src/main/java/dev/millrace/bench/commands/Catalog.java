@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** All workloads and their dataset, from the text files beside this class. */
+/** Reads the workloads and their dataset from the text resources in this package. */
 final class Catalog {
   private static final int BATCHES = 32;
   private static final int LOADED_AT_ONCE = 500;
@@ -78,8 +78,8 @@ final class Catalog {
   }
 
   /**
-   * Asks the server for the values of the placeholders in a workload line. {@code @script} stands
-   * for the SHA-1 of that script, and {@code <key} for the DUMP payload of that key.
+   * Resolves the placeholders in a workload line by querying the server. {@code @NAME} becomes the
+   * SHA-1 of the script NAME, and {@code <NAME} becomes the DUMP payload of the key NAME.
    */
   private static Map<String, String> resolveNames(String line, int port) throws IOException {
     Map<String, String> named = new HashMap<>();

@@ -152,7 +152,10 @@ public final class CommandsRun implements Callable<Integer> {
     }
   }
 
-  /** Resets the dataset, then measures workloads that all have the same kind. */
+  /**
+   * Resets the dataset, and then measures the workloads. All of them must belong to the same
+   * category.
+   */
   private void measure(Measurement measurement, List<Workload> workloads, Results results)
       throws IOException {
     if (workloads.isEmpty()) {

@@ -16,10 +16,10 @@ import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures one workload on all servers, in turn.
+ * Measures one workload on each server in turn.
  *
- * @param servers by title
- * @param warmupNanos the longest wait for a JIT compiler to become idle
+ * @param servers the servers, keyed by title
+ * @param warmupNanos how long to wait at most for a server's JIT compiler to become idle
  */
 record Measurement(
     Map<String, RunningServer> servers,
@@ -31,8 +31,8 @@ record Measurement(
   private static final int DEPTH_MAX = 128;
 
   /**
-   * The pipeline depth is chosen so that the fastest reference server needs about this much CPU
-   * time per pipeline.
+   * The target CPU time for one pipeline on the fastest reference server. The pipeline depth is
+   * derived from it.
    */
   private static final double PIPELINE_MICROS = 800;
 

@@ -23,7 +23,10 @@ final class Results {
   private final Map<Kind, List<Comparison>> rows = new EnumMap<>(Kind.class);
 
   /**
-   * Creates empty results. The first server in the list is compared with the best reference server.
+   * Creates empty results.
+   *
+   * @param contenders the titles of the servers. The reported ratios compare the first server with
+   *     the best reference server
    */
   Results(List<String> contenders) {
     this.contenders = contenders;

@@ -32,7 +32,11 @@ final class Template {
   private final Map<String, String> named;
   private final SplittableRandom random = new SplittableRandom(1);
 
-  /** Parses a template line. {@code named} maps words of the line to their replacements. */
+  /**
+   * Parses a template line.
+   *
+   * @param named the value of each placeholder in the line
+   */
   Template(String line, Map<String, String> named) {
     this.commands = Stream.of(line.split(" ;; ", -1)).map(Template::words).toList();
     this.named = named;

@@ -10,8 +10,9 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The samples of one workload. In each round, every server is measured once. Ratios are computed
- * per round and then summarized, so a temporary slowdown of the machine does not affect them.
+ * The measurements of one workload. In each round, every server is measured once. Servers are
+ * compared within each round, and those ratios are then summarized. A temporary slowdown of the
+ * machine therefore does not distort the result.
  *
  * <p>Owned by: the benchmark's main thread.
  */
@@ -53,8 +54,8 @@ public final class Comparison {
   }
 
   /**
-   * Returns the reference server with the best median. Choosing the best server in each round would
-   * favor lucky outliers.
+   * Returns the reference server with the best median over all rounds. We do not pick the best
+   * server per round, because that would favor lucky outliers.
    */
   public String bestPeer(Figure figure) {
     return peers.stream()

@@ -9,9 +9,10 @@ import java.util.stream.Stream;
 /**
  * The servers in a benchmark run, grouped by their role in the report.
  *
- * @param ours this build of Millrace, once per transport
- * @param others additional builds and configurations, which are not reference servers
- * @param peers the reference servers; the best of them is the baseline for ratios
+ * @param ours this build of Millrace, with one entry per I/O transport
+ * @param others any additional builds and configurations
+ * @param peers the reference servers, such as Redis and Valkey. Ratios are relative to the best of
+ *     them
  */
 public record Lineup(List<Contender> ours, List<Contender> others, List<Contender> peers) {
   public List<Contender> all() {

@@ -100,9 +100,9 @@ public final class LineupOptions {
   }
 
   /**
-   * Finds the executable of a reference server in the directory that the environment variable
-   * names. If the variable is not set, looks where {@code config/test-programs} installs the
-   * server.
+   * Finds the executable of a reference server. If the given environment variable is set, it names
+   * the directory to search. Otherwise this searches the directory into which {@code
+   * config/test-programs} installs the server.
    */
   private Optional<Contender> laterPeer(
       String variable, String product, String version, Consumer<String> warnings)

@@ -26,7 +26,10 @@ public final class MachineOptions {
     return new LoadGenerator(compiler, clientIo, withTls);
   }
 
-  /** The taskset prefix for servers, which would otherwise inherit this process's CPU affinity. */
+  /**
+   * Returns the taskset command that sets a server's CPU affinity. Without it, the server would
+   * inherit the affinity of this process.
+   */
   public List<String> serverPrefix() {
     String cpus = serverCpus == null && clientCpus != null ? "0-" + (cores - 1) : serverCpus;
     return cpus == null ? List.of() : List.of("taskset", "-c", cpus);

@@ -9,7 +9,10 @@ public final class Progress {
   private final long startNanos = System.nanoTime();
   private final Supplier<PrintWriter> out;
 
-  /** Takes a supplier, because a picocli command has no output writer until it runs. */
+  /**
+   * Creates the progress printer. The writer is fetched on each use, because a picocli command has
+   * no output writer until it runs.
+   */
   public Progress(Supplier<PrintWriter> out) {
     this.out = out;
   }

@@ -43,7 +43,12 @@ public final class RunningServer implements Closeable {
     }
   }
 
-  /** Starts a stock replica by running {@code program} with the given command prefix. */
+  /**
+   * Starts a stock replica of this server.
+   *
+   * @param program the replica's executable
+   * @param prefix a wrapper command, such as taskset; empty for none
+   */
   public void attachReplica(String program, List<String> prefix)
       throws IOException, InterruptedException {
     replicas.add(Replica.stock(program, prefix, server.port()));
@@ -69,7 +74,10 @@ public final class RunningServer implements Closeable {
     return new ThreadTimes(pid);
   }
 
-  /** Replaces the dataset with the given number of keys, unless it already matches. */
+  /**
+   * Replaces the server's dataset with new keys. Does nothing if the dataset already has the
+   * requested key count and value size.
+   */
   public void fill(LoadGenerator generator, int keys, int valueBytes)
       throws IOException, InterruptedException {
     Dataset wanted = new Dataset(keys, valueBytes);

@@ -4,7 +4,7 @@ import dev.millrace.bench.load.Run;
 import java.util.Map;
 
 /**
- * One run against one server.
+ * The measurements of one load run against one server.
  *
  * @param threadNanos the server's CPU time, by thread name
  */

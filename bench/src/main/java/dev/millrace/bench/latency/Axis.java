@@ -60,7 +60,10 @@ record Axis(Scale scale, List<Double> ticks) {
     return numbers;
   }
 
-  /** The height of a value: 0 at the first tick, 1 at the last. */
+  /**
+   * Returns the relative position of a value on the axis, from 0 at the first tick to 1 at the
+   * last.
+   */
   double height(double value) {
     double bottom = scaled(ticks.getFirst());
     return (scaled(value) - bottom) / (scaled(ticks.getLast()) - bottom);

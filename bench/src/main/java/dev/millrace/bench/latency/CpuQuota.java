@@ -33,7 +33,7 @@ final class CpuQuota implements Closeable {
 
     /** Finds the parent cgroup from {@code /proc/self/mounts} and {@code /proc/self/cgroup}. */
     static Optional<Parent> find(List<String> mounts, List<String> memberships) {
-      // The cpu controller is on cgroup v2 only if no v1 hierarchy has it.
+      // Try cgroup v1 first. If v1 has the cpu controller, v2 cannot have it.
       return find(Version.V1, mounts, memberships).or(() -> find(Version.V2, mounts, memberships));
     }
 
@@ -53,8 +53,9 @@ final class CpuQuota implements Closeable {
               .map(line -> line.split(":", 3))
               .filter(group -> version == Version.V1 ? listsCpu(group[1]) : group[1].isEmpty())
               .map(group -> Path.of(group[2]))
-              // On cgroup v2, use the parent of our own cgroup. A cgroup that contains processes
-              // cannot enable controllers for its children, unless it is the root.
+              // On cgroup v2, create the new cgroup next to ours instead of inside it. Ours
+              // contains processes, so it cannot enable controllers for child cgroups unless it is
+              // the root.
               .map(path ->
                   version == Version.V2 && path.getParent() != null ? path.getParent() : path)
               .findFirst();
@@ -110,7 +111,10 @@ final class CpuQuota implements Closeable {
     Files.writeString(directory.resolve(file), value, StandardOpenOption.WRITE);
   }
 
-  /** A command prefix that starts a process in the cgroup, so that it sees the quota at startup. */
+  /**
+   * Returns a wrapper command that joins the cgroup and then runs the server. The server thus
+   * already sees its CPU quota at startup.
+   */
   List<String> prefix() {
     String members = directory.resolve("cgroup.procs").toString();
     return List.of("/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", members);

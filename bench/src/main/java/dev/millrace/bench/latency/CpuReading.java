@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
  */
 record CpuReading(ThreadTimes threads, long processMicros, long childrenMicros) {
   /**
-   * The CPU time of exited threads is the process total minus the time of the live threads. A
-   * result below this threshold is ignored as rounding error, because the total comes from two
-   * counters with a resolution of 10 ms.
+   * The smallest CPU time that is reported for threads that have exited. We compute that time as
+   * the process total minus the time of the live threads. The total comes from two counters with a
+   * resolution of 10 ms, so a smaller result may be a rounding error.
    */
   private static final long ENDED_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(30);
 

@@ -34,15 +34,15 @@ final class Curve extends LatencyCommand {
       new Traffic(Form.MIX, CONNECTIONS, 1, 64, Traffic.Security.PLAIN);
 
   /**
-   * The warm-up rate. It is low enough that requests arrive one by one, and high enough that the
-   * JIT soon compiles that code path.
+   * The request rate during warm-up. It is low enough that the server handles requests one at a
+   * time, and high enough that the JIT soon compiles the code for that case.
    */
   private static final double WARMUP_PER_SECOND = 15_000;
 
-  /** The initial warm-up time is divided by this to get the warm-up time at each load level. */
+  /** Each load level has its own warm-up, which lasts a fifth as long as the initial one. */
   private static final int LATER_WARMUP_DIVISOR = 5;
 
-  /** A run that measures maximum throughput is shorter than a normal run by this factor. */
+  /** A run that measures maximum throughput lasts a third as long as a normal run. */
   private static final int SATURATION_DIVISOR = 3;
 
   @Option(

@@ -25,8 +25,8 @@ final class Entrant implements Saver, Closeable {
   private static final Order NO_LEAD_IN = () -> new Run(0, 0, 0);
 
   /**
-   * The maximum length of the unmeasured load before a measurement. This lead-in lets the server
-   * finish the preceding INFO and adapt to the load.
+   * Before each measurement, the load runs unmeasured for at most this long. That lets the server
+   * finish the preceding INFO command and adapt to the load.
    */
   private static final long LEAD_IN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -141,8 +141,8 @@ final class Entrant implements Saver, Closeable {
     CpuReading before = CpuReading.of(process);
     Run run = explained(order);
     Thread.sleep(SETTLE_MILLIS);
-    // Read the CPU time before saves() sends INFO. One INFO costs about as much CPU time as an idle
-    // server uses in a second.
+    // Read the CPU time first, because saves() sends an INFO that would distort it. One INFO costs
+    // about as much CPU time as an idle server uses in a second.
     CpuReading after = CpuReading.of(process);
     if (saves().anySince(saves)) {
       // Wait for the background save, because a child process's CPU time is counted only after it

@@ -164,9 +164,11 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
   }
 
   /**
-   * Starts a server, fills it and connects its clients. All are closed with {@code resources}.
+   * Starts a server, fills it and connects its clients.
    *
-   * @param required directives of the run, which {@code --all} can override
+   * @param required the directives that this benchmark needs. The user can override them with
+   *     {@code --all}
+   * @param resources takes ownership of the server and the clients
    */
   Entrant enter(
       Contender contender,
@@ -199,7 +201,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
     }
   }
 
-  /** The directives of a run, followed by those of {@code --all}. */
+  /** Returns the given directives, followed by those that the user passed with {@code --all}. */
   List<String> directives(List<String> required) {
     List<String> all = new ArrayList<>(required);
     directives.forEach((name, value) -> all.addAll(List.of("--" + name, value)));
@@ -217,7 +219,10 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
     }
   }
 
-  /** Describes the {@code --all} overrides, as a suffix for the phrase "default settings". */
+  /**
+   * Describes the directives that the user passed with {@code --all}. The report appends this text
+   * to the words "default settings".
+   */
   String describeDirectives() {
     List<String> given = new ArrayList<>();
     directives.forEach((name, value) -> given.add("`" + name + " " + value + "`"));

@@ -17,7 +17,9 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** The figures and ratios of a run as Markdown, with a row for each load and server. */
+/**
+ * Renders the measurements and ratios as Markdown tables, with one row per load level and server.
+ */
 record LatencyTables(Lineup lineup, List<Point> points) {
   private static final String RATIOS_HEAD = "load | server | p50 | p99 | p99.9 | CPU";
   private static final double LISTED_THREAD_SHARE_MIN = 0.02;

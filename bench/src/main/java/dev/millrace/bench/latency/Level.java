@@ -12,8 +12,8 @@ record Level(double amount, Unit unit) {
   enum Unit {
     PER_SECOND,
     /**
-     * A percentage of the maximum throughput of the fastest reference server, as measured in a
-     * closed loop.
+     * A percentage, where 100 % is the maximum (closed-loop) throughput of the fastest reference
+     * server.
      */
     PERCENT
   }

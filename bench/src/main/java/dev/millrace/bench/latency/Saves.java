@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A server's background saves at one moment.
+ * One reading of a server's background save counters.
  *
- * @param rewrites AOF rewrites since its start
- * @param snapshots RDB snapshots since its start
- * @param inProgress whether one of either kind is running or scheduled
+ * @param rewrites the number of AOF rewrites since the server started
+ * @param snapshots the number of RDB snapshots since the server started
+ * @param inProgress whether a rewrite or snapshot is running or scheduled
  */
 record Saves(long rewrites, long snapshots, boolean inProgress) {
   /** Reads the section {@code persistence} of INFO. */

@@ -11,9 +11,10 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Measures the servers one at a time, in random order. Save points and AOF rewrites are enabled. If
- * another server saves during a measurement, the measurement is repeated. A save by the measured
- * server counts as part of its result.
+ * Measures the servers one at a time, in random order.
+ *
+ * <p>Any server may start a background save or an AOF rewrite during a measurement. If the measured
+ * server does, that is part of its result. If another server does, the measurement is repeated.
  *
  * <p>Owned by: the benchmark's main thread.
  */

@@ -57,14 +57,14 @@ public final class ConstantRate {
     final long[] due = new long[OUTSTANDING_MAX];
 
     /**
-     * The number of requests sent. The sender increments it after storing the time in {@code due};
-     * the receiver reads it.
+     * The number of requests sent. The sender thread increments it after recording the request's
+     * scheduled time, and the receiver thread reads it.
      */
     final AtomicLong sent = new AtomicLong();
 
     /**
-     * The number of replies received. The receiver writes it; the sender reads it to check for free
-     * slots in {@code due}.
+     * The number of replies received. The receiver thread updates it. The sender thread reads it to
+     * check whether too many requests are outstanding.
      */
     final AtomicLong answered = new AtomicLong();
 

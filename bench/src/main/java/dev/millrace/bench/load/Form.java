@@ -23,7 +23,9 @@ public enum Form {
   ZADD("ZADD myzset # element:#"),
   XADD("XADD mystream * myfield $"),
 
-  /** The JSON requests need the document and keys that {@code bench/json} sets up. */
+  /**
+   * This and the following JSON requests work only on the dataset that {@code bench/json} creates.
+   */
   JSON_SET("JSON.SET doc:# . $"),
   JSON_GET("JSON.GET doc:#"),
   JSON_FIELD("JSON.GET doc:# $.address.city"),
@@ -52,7 +54,10 @@ public enum Form {
         .orElseThrow(() -> new IllegalArgumentException("unknown test '" + name + "'"));
   }
 
-  /** The request templates, with {@code #} and {@code $} placeholders. */
+  /**
+   * Returns the request templates, in which {@code #} stands for a key number and {@code $} for the
+   * value.
+   */
   List<String> requests() {
     return requests.stream().map(words -> String.join(" ", words)).toList();
   }

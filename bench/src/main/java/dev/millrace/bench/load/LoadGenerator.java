@@ -25,7 +25,7 @@ public final class LoadGenerator implements AutoCloseable {
   public enum Io {
     /** Falls back to epoll where io_uring is not available. */
     IO_URING,
-    /** A system call for every send and receive, as in most client libraries. */
+    /** Makes one system call for each send and each receive, as most client libraries do. */
     EPOLL
   }
 

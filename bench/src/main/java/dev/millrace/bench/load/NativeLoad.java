@@ -35,8 +35,8 @@ public final class NativeLoad implements Load {
   }
 
   /**
-   * Runs an open loop: sends requests at the times of a Poisson process, whether or not earlier
-   * ones are answered, and waits for the last reply. The same seed gives the same times.
+   * Runs an open loop, which sends each request on schedule even if earlier ones are unanswered.
+   * The schedule is a Poisson process, determined by the seed. Returns after the last reply.
    */
   public Run runAtRate(long nanos, double perSecond, int seed) throws IOException {
     return order("open " + nanos + " " + perSecond + " " + seed);
@@ -54,7 +54,10 @@ public final class NativeLoad implements Load {
     return new Run.Percentiles(nanos[first] / 1e3, nanos[first + 1] / 1e3, nanos[first + 2] / 1e3);
   }
 
-  /** Reads the next line. An unexpected line is the generator's error message. */
+  /**
+   * Reads the generator's next output line. A line that does not match the pattern is an error
+   * message, and is thrown as an exception.
+   */
   private String nextLine(Pattern expected) throws IOException {
     String line = results.readLine();
     if (line == null || !expected.matcher(line).matches()) {

@@ -14,7 +14,10 @@ public final class ReplyCounter {
   /** Remaining bytes of the current bulk string, including its CRLF. */
   private long skip;
 
-  /** How many more RESP values, including array elements, the current reply needs. */
+  /**
+   * The number of RESP values that remain to be read in the current reply, including array
+   * elements.
+   */
   private long nested = 1;
 
   private final StringBuilder line = new StringBuilder();

@@ -52,7 +52,10 @@ final class Agreement implements Callable<Integer> {
     contest = new Contest(millrace, out);
   }
 
-  /** A deployment under test, and the requests that clients send to its first server. */
+  /**
+   * One of the setups being compared: its servers, the requests to send, and the results. Clients
+   * connect to the first server.
+   */
   private static final class Side {
     final String title;
     final Form form;

@@ -205,8 +205,8 @@ final class CompressedLinks implements Callable<Integer> {
   private record Load(long streamBytes, long lagNanosMax) {}
 
   /**
-   * Writes at a multiple of the link's bandwidth, and samples the replica's lag (the age of the
-   * oldest unapplied write).
+   * Writes at a given multiple of the link's bandwidth, and samples the replica's lag. The lag is
+   * the age of the oldest write that the replica has not applied.
    */
   private Load write(
       PlainClient client,

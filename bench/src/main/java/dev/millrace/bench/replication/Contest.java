@@ -128,7 +128,10 @@ final class Contest {
     return new MeasuredServer(contender, prefix, all);
   }
 
-  /** Describes the run's non-default settings: {@code changed} plus the user's overrides. */
+  /**
+   * Describes the non-default settings for the report: those that the benchmark changed, and those
+   * that the user gave.
+   */
   String describeSettings(List<String> changed) {
     List<String> all = new ArrayList<>(changed);
     all.addAll(allDirectives);

@@ -31,8 +31,9 @@ enum LargeValue {
   private static final double BLOOM_ITEMS_PER_BYTE = 1 / 1.2;
 
   /**
-   * How many items {@link #fill} adds for every {@link #ELEMENT_BYTES} of a Bloom filter. One item
-   * per 500 bytes is enough to touch all of the filter's memory pages.
+   * The number of items that {@link #fill} adds to a Bloom filter per {@link #ELEMENT_BYTES} of
+   * filter size. That is one item per 500 bytes, which is enough to touch every memory page of the
+   * filter.
    */
   private static final int BLOOM_ITEMS_PER_ELEMENT = 2;
 

@@ -17,13 +17,13 @@ final class MemoryWatch implements AutoCloseable {
   private static final long END_MILLIS_MAX = 5_000;
 
   /**
-   * One sample, or the peaks of several.
+   * A server's memory usage: either one sample, or the maximum of each value over several samples.
    *
-   * @param usedBytes the server's own {@code used_memory}
-   * @param residentBytes resident memory of its process, without children
-   * @param copiedBytes copy-on-write bytes caused by a forked snapshot, according to INFO
-   * @param togetherBytes memory of the process and its children, shared pages counted once; 0 if
-   *     not sampled
+   * @param usedBytes the {@code used_memory} that the server reports
+   * @param residentBytes the resident memory of the server process, without its children
+   * @param copiedBytes the copy-on-write bytes caused by a forked snapshot, according to INFO
+   * @param togetherBytes the memory of the process and its children, counting shared pages once; 0
+   *     if not sampled
    */
   record Figures(long usedBytes, long residentBytes, long copiedBytes, long togetherBytes) {
     static final Figures NONE = new Figures(0, 0, 0, 0);

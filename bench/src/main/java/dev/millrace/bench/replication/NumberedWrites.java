@@ -40,7 +40,7 @@ final class NumberedWrites {
     acknowledge(System.nanoTime());
   }
 
-  /** Records that the next pipeline was acknowledged at this time. */
+  /** Records the time at which the server acknowledged one more pipeline. */
   void acknowledge(long nanos) {
     acknowledgedNanos.add(nanos);
   }
@@ -55,13 +55,14 @@ final class NumberedWrites {
     return (long) acknowledgedNanos.size() * PIPELINE;
   }
 
-  /** How many writes were acknowledged at this time or later. */
+  /** Returns the number of writes that were acknowledged at or after the given time. */
   long acknowledgedSince(long nanos) {
     return acknowledgedNanos.stream().filter(each -> each - nanos >= 0).count() * PIPELINE;
   }
 
   /**
-   * Returns, for each key, the sequence number in its stored value, or -1 if the key is missing.
+   * Reads all keys from the server. For each key, returns the number of the write that set its
+   * value, or -1 if the key is missing.
    */
   long[] stored(PlainClient client) throws IOException {
     long[] stored = new long[keys];
@@ -80,8 +81,8 @@ final class NumberedWrites {
   }
 
   /**
-   * Finds the lost writes, and returns statistics of the times at which they were acknowledged. A
-   * write is lost if {@link #stored} shows an older value for its key.
+   * Finds the acknowledged writes that were lost, and summarizes their acknowledgement times. A
+   * write was lost if its key holds the value of an earlier write, according to {@link #stored}.
    */
   LongSummaryStatistics lost(long[] stored) {
     LongSummaryStatistics lost = new LongSummaryStatistics();

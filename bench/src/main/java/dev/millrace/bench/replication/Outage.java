@@ -35,7 +35,10 @@ import picocli.CommandLine.Spec;
     description = "Disconnect a replica while its master takes writes, then reconnect it.")
 @SuppressWarnings("NullAway.Init") // picocli initializes the @Spec field
 final class Outage implements Callable<Integer> {
-  /** Replication stream bytes per SET, excluding the value, rounded up. */
+  /**
+   * An upper estimate of the bytes that a SET adds to the replication stream, not counting its
+   * value.
+   */
   private static final int SET_OVERHEAD_BYTES = 50;
 
   private static final int RECONNECT_SECONDS = 5;
@@ -82,7 +85,8 @@ final class Outage implements Callable<Integer> {
   }
 
   /**
-   * The bytes the replica missed, and the master's memory and disk usage, at the end of the outage.
+   * The state at the end of the outage: how many bytes the replica has missed, and how much memory
+   * and disk space the master uses.
    */
   private record Held(
       long missedBytes,

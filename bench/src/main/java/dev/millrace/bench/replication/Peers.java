@@ -17,7 +17,10 @@ final class Peers {
       description = "An additional server that accepts redis-server's directives. Repeatable.")
   private List<String> also = List.of();
 
-  /** Redis and the additional servers; none if only Millrace is measured. */
+  /**
+   * Returns Redis and the servers given with {@code --also}, or an empty list with {@code
+   * --millrace-only}.
+   */
   List<Contender> all(Contest contest) {
     List<Contender> all = new ArrayList<>(List.of(contest.redis()));
     for (String each : also) {

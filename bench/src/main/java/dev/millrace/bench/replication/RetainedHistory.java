@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 
 /**
  * Measures how much of the replication stream fits into {@code aof-retention-size}, with and
- * without compression. The benchmark keeps writing until the server has deleted half that many
- * bytes of the stream.
+ * without compression. The benchmark writes until the server starts deleting old data. It stops
+ * when the deleted part of the stream reaches half of the retention size.
  *
  * <p>Owned by: the main thread.
  */
@@ -76,8 +76,8 @@ final class RetainedHistory implements Callable<Integer> {
   }
 
   /**
-   * Measures one compression setting. Returns the shortest retained stream length observed, in
-   * bytes.
+   * Measures one compression setting. Samples how many bytes of the stream the server retains, and
+   * returns the minimum.
    */
   private long measure(String compression, ShopLoad load, Table table)
       throws IOException, InterruptedException {

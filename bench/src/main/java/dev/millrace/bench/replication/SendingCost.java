@@ -35,7 +35,10 @@ final class SendingCost {
     this.rounds = rounds;
   }
 
-  /** Returns the table as Markdown. {@code millrace} must have {@code repl-compression} on. */
+  /**
+   * Runs the measurements, and returns a Markdown table. The caller must enable {@code
+   * repl-compression} on the given server.
+   */
   String measure(Contender millrace, ShopWrites shop, long bytes)
       throws IOException, InterruptedException {
     List<String> keeping =
@@ -46,7 +49,8 @@ final class SendingCost {
         PlainClient client = new PlainClient(master.port())) {
       contest.say("writing %,d bytes", bytes);
       shop.write(client, bytes);
-      // The rewrite seals the last segment and makes the older segments eligible for compression.
+      // Take a new base snapshot, which also seals the open segment. Only segments before the
+      // newest snapshot are compressed.
       client.call("BGREWRITEAOF");
       await("the rewrite", () -> client.info("persistence", "aof_rewrite_in_progress") == 0);
       measure("plain segments", master, client);

@@ -47,7 +47,8 @@ final class ShopWrites {
   void write(PlainClient client, long bytes) throws IOException {
     long end = offset(client) + bytes;
     for (long left = bytes; left > 0; left = end - offset(client)) {
-      // Every command is shorter than 1000 bytes, so left / 1000 commands cannot overshoot.
+      // Send one command per 1000 remaining bytes. Every command is shorter than that, so this
+      // estimate does not overshoot.
       client.fill(Math.max(BATCH, left / 1000), _ -> next());
     }
   }
@@ -56,7 +57,7 @@ final class ShopWrites {
     return client.info("replication", "master_repl_offset");
   }
 
-  /** The next write of the mix, as {@link PlainClient#command} encodes it. */
+  /** Returns the next random write, encoded by {@link PlainClient#command}. */
   String next() {
     int percent = random.nextInt(100);
     if (percent < 45) {

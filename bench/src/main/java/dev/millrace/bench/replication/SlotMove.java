@@ -138,7 +138,7 @@ final class SlotMove implements Callable<Integer> {
     /**
      * Migrates the slots.
      *
-     * @return the table cell for how long writes to the slots were paused
+     * @return how long writes to the slots were paused, as text for the result table
      */
     String move(List<MeasuredServer> nodes) throws IOException, InterruptedException;
   }
@@ -235,7 +235,10 @@ final class SlotMove implements Callable<Integer> {
     return status(target, "write_pause_ms");
   }
 
-  /** Reads one field of the target's CLUSTER MIGRATION STATUS reply. */
+  /**
+   * Sends CLUSTER MIGRATION STATUS to the node that imports the slots, and returns one field of the
+   * reply.
+   */
   private String status(int target, String field) throws IOException, InterruptedException {
     List<String> lines = cli(target, "cluster", "migration", "status", "all").lines().toList();
     return lines.get(lines.indexOf(field) + 1);
@@ -278,8 +281,8 @@ final class SlotMove implements Callable<Integer> {
   }
 
   /**
-   * Polls until the combined digest matches, because the source deletes the migrated keys
-   * asynchronously.
+   * Waits until the keys of all nodes together have the expected digest. This can take a while,
+   * because the source node deletes the migrated keys asynchronously.
    */
   private static void awaitDigest(List<MeasuredServer> nodes, BigInteger wanted)
       throws IOException, InterruptedException {
@@ -296,10 +299,11 @@ final class SlotMove implements Callable<Integer> {
   }
 
   /**
-   * Returns a digest of all keys that does not depend on which node holds them. DEBUG DIGEST
-   * returns 0 for an empty node. Otherwise it returns the XOR of the key digests and a digest of
-   * the database number. This method cancels out the database number, and XORs the results of all
-   * nodes.
+   * Returns one digest for the keys of all nodes. It stays the same when keys move between nodes.
+   *
+   * <p>On an empty node, DEBUG DIGEST returns 0. On any other node, it XORs the digests of the keys
+   * with a digest of the database number. This method removes the database number from each node's
+   * result, and then XORs the results.
    */
   private static BigInteger digest(List<MeasuredServer> nodes) throws IOException {
     BigInteger all = BigInteger.ZERO;

@@ -157,8 +157,8 @@ final class Snapshot implements Callable<Integer> {
       writer.takeLongestMillis();
       long nanos = save(client);
       Thread.sleep(Contest.SETTLE_MILLIS);
-      // Add the memory used by copy-on-write. The RSS of Redis does not grow when a page is copied,
-      // because the original page then belongs only to the forked child.
+      // Add the copy-on-write memory, which the RSS of Redis does not show. After a page is copied,
+      // Redis has the copy and the forked child has the original, so the RSS stays the same.
       long growth =
           server.facts().residentPeakBytes()
               - before

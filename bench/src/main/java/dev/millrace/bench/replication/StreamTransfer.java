@@ -153,7 +153,10 @@ final class StreamTransfer implements Callable<Integer> {
     return nanos;
   }
 
-  /** Times a bare sendfile of the same bytes, from connecting to the last byte. */
+  /**
+   * The baseline: sends the segment files with plain sendfile, without a server. Returns the time
+   * from connecting until the last byte arrives.
+   */
   private static long bare(List<Path> segments, long bytes)
       throws IOException, InterruptedException {
     try (ServerSocketChannel listener = ServerSocketChannel.open()) {

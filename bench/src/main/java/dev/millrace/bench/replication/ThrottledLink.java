@@ -119,8 +119,8 @@ final class ThrottledLink implements AutoCloseable {
   }
 
   /**
-   * Reads from the server and counts its disconnects. A disconnect appears as EOF, or as a reset if
-   * the server left data unread.
+   * Reads from the server, and counts how often the server closes the connection. We see a close as
+   * EOF, or as a TCP reset if the server had unread data.
    */
   private int read(InputStream in, byte[] buffer, long left) throws IOException {
     int n = -1;

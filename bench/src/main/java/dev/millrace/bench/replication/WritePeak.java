@@ -29,9 +29,9 @@ final class WritePeak implements AutoCloseable {
   private static final int HISTOGRAM_DIGITS = 3;
 
   /**
-   * After the kill, each client records a latency for the requests that were due but never
-   * answered. It records at most one per this interval, which limits the work at extremely high
-   * request rates.
+   * When the server is killed, each client records a latency for its scheduled requests that got no
+   * reply. At very high request rates that would take too long, so the client samples requests that
+   * are at least this far apart.
    */
   private static final long UNANSWERED_INTERVAL_NANOS_MIN = 1_000_000;
 
@@ -48,7 +48,7 @@ final class WritePeak implements AutoCloseable {
   /**
    * The clients' results from {@link #beginMeasuring} until the server was killed.
    *
-   * @param lostNanos the time between the acknowledgements of the first and the last lost write
+   * @param lostNanos the length of the period in which the lost writes were acknowledged
    */
   record Outcome(
       long nanos,
@@ -59,7 +59,11 @@ final class WritePeak implements AutoCloseable {
       long writeMicrosMax) {}
 
   private interface Request {
-    /** Sends at least one of the requests that are due; returns how many got their reply. */
+    /**
+     * Sends one or more requests and waits for their replies. Returns how many were answered.
+     *
+     * @param due the number of requests whose scheduled time has passed
+     */
     long send(PlainClient client, long due) throws IOException;
   }
 
@@ -72,8 +76,8 @@ final class WritePeak implements AutoCloseable {
   private final ExecutorService threads =
       Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
 
-  // Both times are nanoseconds since `origin`. The main thread writes them, and the client threads
-  // read them.
+  // When measuring began, and when the server was killed, in nanoseconds since this object was
+  // created. The main thread writes them, and the client threads read them.
   private volatile long measuredFrom = NOT_YET;
   private volatile long killedAt = NOT_YET;
 
@@ -99,8 +103,9 @@ final class WritePeak implements AutoCloseable {
   }
 
   /**
-   * Sends all due reads in one pipeline. Without pipelining, the reader would fall behind whenever
-   * a round trip exceeds the request interval, and its own backlog would look like a server stall.
+   * Sends the reads whose scheduled time has passed, in one pipeline. If they were sent one by one,
+   * the client would fall behind whenever a round trip takes longer than the request interval. That
+   * delay would look like a server stall.
    */
   private static long read(PlainClient client, long due) throws IOException {
     long reads = Math.min(due, READ_PIPELINE_MAX);

@@ -18,8 +18,9 @@ import java.util.Objects;
  */
 public record CCompiler(String program, String purpose, String packages) {
   /**
-   * Copies the C sources next to the output file and compiles them. They are resources in the
-   * package of {@code owner}.
+   * Copies the C sources into the output file's directory, and compiles them.
+   *
+   * @param owner a class whose package contains the sources as resources
    */
   public void compile(Class<?> owner, List<String> files, Path output, List<String> options)
       throws IOException, InterruptedException {

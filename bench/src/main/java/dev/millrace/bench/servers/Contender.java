@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A server to benchmark and its command line. All contenders get the same directives, except those
- * being compared.
+ * A server to benchmark, with its command line. All contenders get the same directives, except for
+ * the settings that the benchmark compares.
  *
  * @param title the name shown in tables
- * @param program the command line up to the directives
+ * @param program the executable, and the arguments that precede the directives
  * @param own directives for this contender only, appended after the common ones
  */
 public record Contender(String title, List<String> program, List<String> own) {
@@ -31,9 +31,9 @@ public record Contender(String title, List<String> program, List<String> own) {
   }
 
   /**
-   * Parses {@code TITLE=PATH}, optionally followed by space-separated arguments. The directives
-   * begin at the first argument that starts with {@code --}. They override the directives that all
-   * servers share.
+   * Parses {@code TITLE=PATH}, optionally followed by space-separated arguments. Everything from
+   * the first {@code --option} on is taken as this server's own directives, which override the
+   * common ones.
    */
   public static Contender given(String text) {
     int equals = text.indexOf('=');

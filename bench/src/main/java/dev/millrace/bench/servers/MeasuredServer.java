@@ -73,8 +73,8 @@ public final class MeasuredServer extends ServerProcess {
   }
 
   /**
-   * Kills the server with SIGKILL and restarts it on the same directory. The returned instance
-   * replaces this one.
+   * Kills the server with SIGKILL and restarts it on the same directory. From then on, the caller
+   * must use the returned instance.
    */
   public MeasuredServer killAndStart() throws IOException, InterruptedException {
     kill();

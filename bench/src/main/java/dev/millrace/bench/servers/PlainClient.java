@@ -51,7 +51,8 @@ public final class PlainClient implements AutoCloseable {
   }
 
   /**
-   * Sends a request encoded by {@link #command}. Throws on an error reply and discards any other.
+   * Sends a request encoded by {@link #command}, and discards the reply. Throws if the reply is an
+   * error.
    */
   public void run(String encoded) throws IOException {
     send(encoded);

@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * A replica of any master, with access to its replication progress.
+ * A running replica whose replication progress can be queried. Its master may be Millrace or a
+ * stock server.
  *
  * <p>Owned by: the benchmark's main thread.
  */
@@ -65,10 +66,10 @@ public final class Replica implements AutoCloseable {
   }
 
   /**
-   * Waits until the link is up and the replica has caught up. The target is the master's offset
-   * from 10 ms earlier, so this also works while the master takes writes.
+   * Waits until the replica is connected and has caught up. The master may still be taking writes,
+   * so the replica only has to reach the offset that the master had 10 ms earlier.
    *
-   * @return the time taken in nanoseconds, or empty after {@code nanosMax}
+   * @return the time taken in nanoseconds, or empty if the wait timed out
    */
   @SuppressWarnings("BusyWait") // INFO can only be polled
   public OptionalLong awaitLevel(PlainClient master, long nanosMax)

@@ -57,7 +57,10 @@ public final class ThrottledVolume implements AutoCloseable {
     Files.write(state, limits.array(), StandardOpenOption.WRITE);
   }
 
-  /** How many fsyncs of the server have been delayed, including those that still wait. */
+  /**
+   * Returns how many of the server's fsyncs were delayed so far, including those still being
+   * delayed.
+   */
   public long delayedFsyncs() throws IOException {
     return counter(DELAYED_FSYNCS_POSITION);
   }

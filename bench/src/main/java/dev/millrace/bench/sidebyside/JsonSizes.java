@@ -24,14 +24,14 @@ final class JsonSizes {
   private static final int RECORD_BYTES = 100;
 
   /**
-   * CPU times below this count as idle and are not reported. This hides the replica's figures for
-   * reads, which are not replicated.
+   * A server that used less CPU time than this counts as idle, and its time is not reported. This
+   * applies to the replica during read commands, which are not replicated.
    */
   private static final double IDLE_MILLIS = 2;
 
   /**
-   * The command templates. DOCUMENT, PRICES and PATHS are replaced by text proportional to the
-   * document size.
+   * The command templates. The placeholders DOCUMENT, PRICES and PATHS are replaced by generated
+   * text whose length grows with the document size.
    */
   private static final List<String> COMMANDS =
       """

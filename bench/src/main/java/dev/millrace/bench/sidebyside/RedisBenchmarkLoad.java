@@ -25,7 +25,10 @@ final class RedisBenchmarkLoad implements Load {
   private static final int FIELDS = 8;
   private static final long RUN_SECONDS_MAX = 300;
 
-  /** redis-benchmark's clock has millisecond resolution, so a run must not be too short. */
+  /**
+   * The minimum number of pipelines in a run. redis-benchmark measures time in whole milliseconds,
+   * so a very short run would be inaccurate.
+   */
   private static final long BATCHES_MIN = 2000;
 
   private final List<String> command = new ArrayList<>();
@@ -73,8 +76,8 @@ final class RedisBenchmarkLoad implements Load {
     words.addAll(List.of("-n", Long.toString(requests)));
     Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
     process.getOutputStream().close();
-    // Waiting before reading cannot deadlock, because the few lines of output fit in the pipe
-    // buffer.
+    // It is safe to wait for the process before reading its output. The few lines fit in the pipe
+    // buffer, so the process cannot block on them.
     if (!process.waitFor(RUN_SECONDS_MAX, TimeUnit.SECONDS)) {
       process.destroyForcibly();
       throw new IOException("took more than " + RUN_SECONDS_MAX + " s: " + words);

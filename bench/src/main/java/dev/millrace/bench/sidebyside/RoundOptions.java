@@ -85,9 +85,9 @@ final class RoundOptions {
   }
 
   /**
-   * Returns how many rounds must be complete before the servers are stopped again. The servers are
-   * started several times, and each start gets an equal share of the rounds. With 28 rounds and 2
-   * starts, this returns 14 for start 1, and 28 for start 2.
+   * Returns the number of the round after which the servers are next stopped. The benchmark starts
+   * the servers several times, and splits the rounds evenly among those starts. With 28 rounds and
+   * 2 starts, this returns 14 for the first start and 28 for the second.
    */
   int roundsUntil(int start, Workload workload) {
     return requireNonNullElse(rounds, workload.needsLongRuns() ? ROUNDS / 2 : ROUNDS)
@@ -108,7 +108,10 @@ final class RoundOptions {
     return requests == null ? Long.MAX_VALUE : scaled(requests, workload.traffic().pipeline());
   }
 
-  /** Scales a request count by the pipeline depth, because deeper pipelines finish sooner. */
+  /**
+   * Multiplies a request count by the pipeline depth, up to a limit. Pipelined requests are faster,
+   * so a run of similar length needs more of them.
+   */
   static long scaled(long requests, int pipeline) {
     return requests * Math.min(pipeline, PIPELINE_FACTOR_MAX);
   }

@@ -34,8 +34,8 @@ final class Rounds implements AutoCloseable {
   private static final long WARMUP_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /**
-   * An unmeasured run warms the CPU caches before each measurement. It is shorter than the
-   * measurement by this factor.
+   * Before each measurement, an unmeasured run warms the CPU caches. That run lasts a tenth as long
+   * as the measurement.
    */
   private static final int LEAD_IN_DIVISOR = 10;
 

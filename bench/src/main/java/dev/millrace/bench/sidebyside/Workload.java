@@ -48,7 +48,10 @@ record Workload(Traffic traffic, Generator generator) {
     return Arrays.stream(STANDARD.split(",", -1)).map(Workload::parse).toList();
   }
 
-  /** Reads a test and its modifiers, such as {@code get:c500:p16:v1k:tls}. */
+  /**
+   * Parses a workload. For example, {@code get:c500:p16:v1k:tls} means GET with 500 clients,
+   * pipelines of 16, 1 KiB values and TLS.
+   */
   static Workload parse(String text) {
     List<String> words = List.of(text.toLowerCase(Locale.ROOT).split(":", -1));
     int clients = words.contains("handshakes") ? 1 : CLIENTS;

@@ -1,6 +1,6 @@
 /**
- * Black-box benchmarks that alternate between real Millrace and Redis processes. Run them with
- * {@code bench/side-by-side}.
+ * Black-box benchmarks that measure real Millrace and Redis processes in turn. Run them with {@code
+ * bench/side-by-side}.
  */
 @NullMarked
 package dev.millrace.bench.sidebyside;

@@ -33,8 +33,8 @@ class EngineArchitectureTest {
   private static final String E = "dev.millrace.engine.";
 
   /**
-   * The subsystem packages, lowest layer first, as in ARCHITECTURE.md. Unlisted packages must not
-   * depend on them.
+   * The subsystem packages, lowest layer first, as in ARCHITECTURE.md. Only packages in this list
+   * may depend on a package in this list.
    */
   private static final List<String> SUBSYSTEMS =
       List.of(

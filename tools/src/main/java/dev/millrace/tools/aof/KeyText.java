@@ -42,16 +42,18 @@ final class KeyText {
   }
 
   /**
-   * Returns the key names that the user's input could mean: with escapes decoded, and literal. Both
-   * are needed, because a real name can contain text that looks like an escape.
+   * Returns the key names that the user's input could mean. Input that contains an escape has two
+   * meanings: the decoded text and the literal text. Both are needed, because a real name can
+   * contain text that looks like an escape.
    */
   static List<byte[]> meanings(String text) {
     return ESCAPE.matcher(text).find() ? List.of(unescape(text), utf8(text)) : List.of(utf8(text));
   }
 
   /**
-   * Parses a restored key's new name. Escapes are decoded only if the text is quoted or has a
-   * {@code \xHH}, so {@code App\tmp} stays literal.
+   * Parses the new name that the user gives to a restored key. Escapes are decoded only if the text
+   * is quoted or contains {@code \xHH}. For example, the {@code \t} in {@code App\tmp} does not
+   * become a tab.
    */
   static byte[] parse(String text) {
     return isEscaped(text) ? unescape(text) : utf8(text);

@@ -63,8 +63,10 @@ final class KeysCommand implements Callable<Integer> {
   private long bytes;
 
   /**
-   * A snapshot that was analyzed. {@code laterBytes} is the size of the later writes that the
-   * report omits.
+   * A snapshot that was analyzed.
+   *
+   * @param laterBytes how many bytes were written after the snapshot. The report does not cover
+   *     those writes
    */
   private record Source(String address, long millis, long laterBytes) {}
 
@@ -128,8 +130,8 @@ final class KeysCommand implements Callable<Integer> {
   }
 
   /**
-   * Reads an RDB file. Returns the number of trailing bytes, as found in an AOF with an RDB
-   * preamble.
+   * Reads an RDB file, and returns how many bytes follow the RDB data. Such bytes exist if the file
+   * is an AOF with an RDB preamble.
    */
   private long read(Path path, String address, RdbSizes.Target target) throws IOException {
     KeySelection selection =

@@ -18,8 +18,8 @@ public interface Location extends Closeable {
   @Nullable String text(String name) throws IOException;
 
   /**
-   * Returns the location of one shard of a cluster backup. Closing this location also closes the
-   * result.
+   * Returns the location of one shard of a cluster backup. The shard's location is closed together
+   * with the cluster's.
    */
   Location resolve(String shard);
 
@@ -33,13 +33,17 @@ public interface Location extends Closeable {
   List<ShardList.Shard> shards() throws IOException;
 
   /**
-   * Whether this location holds a single dataset, or at least the shard list of a cluster backup.
+   * Whether this location holds a backup. A cluster backup counts as soon as it has a shard list,
+   * even if it has no data yet.
    */
   default boolean holdsBackup() throws IOException {
     return !shards().isEmpty() || holdsDataset();
   }
 
-  /** The timeline of the single server or shard stored here; throws if there is none. */
+  /**
+   * Returns the {@link Timeline} of the server or shard that is stored at this location. Throws if
+   * none is stored.
+   */
   Timeline timeline() throws IOException;
 
   /** The stored size in bytes. */

@@ -16,11 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An AOF directory. The user may give its own path or that of the enclosing data directory.
+ * The directory that holds an AOF. The user may name either this directory or the data directory
+ * that contains it.
  *
  * @param path the directory that holds the segments
  * @param store the segment store on that directory
- * @param options includes the AOF name, taken from the manifest
+ * @param options the AOF's options, with the AOF name taken from the manifest
  */
 record LogDirectory(Path path, SegmentStore store, LogOptions options) {
   private static final String MANIFEST_SUFFIX = ".manifest";
@@ -51,7 +52,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     }
     found.sort(null);
     if (found.size() > 1) {
-      // A backup has one directory per history; keep only the current one.
+      // A backup has one directory per replication history. Ignore the histories that have ended.
       found.removeIf(one -> String.valueOf(one.getFileName()).contains(DirectoryLocation.ENDED));
     }
     if (found.isEmpty()) {
@@ -120,7 +121,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
       String complaint = records.isEmpty() ? "the ledger is missing" : "";
       return new Notes(records, complaint);
     } catch (IOException | RuntimeException e) {
-      // A corrupt ledger must not prevent inspection of the segments.
+      // Return the problem instead of throwing, so that the user can still inspect the segments.
       return new Notes(List.of(), "the ledger cannot be read (" + e.getMessage() + ")");
     }
   }

@@ -13,16 +13,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public record LostShard(Location backup, ShardList.Shard shard) {
   /**
-   * The name of a per-shard file. It holds the time, in Unix milliseconds, from which the cluster
-   * no longer needs that shard's keys.
+   * The name of the file that marks a shard as settled, which means that the cluster no longer
+   * needs the shard's keys. The file holds the time at which the shard was settled, in Unix
+   * milliseconds.
    */
   public static final String SETTLED = "settled";
 
   /**
    * Returns the shards that had been lost by the given time.
    *
-   * @param reachedMillis the time to which the other shards are actually restored. It is earlier
-   *     than {@code millis} when restoring to the end of the backup.
+   * @param millis the restore time that the user requested
+   * @param reachedMillis the time to which the other shards are actually restored. In a restore to
+   *     the end of the backup, this is earlier than the requested time
    */
   public static List<LostShard> allAt(Location backup, long millis, long reachedMillis)
       throws IOException {
@@ -38,22 +40,22 @@ public record LostShard(Location backup, ShardList.Shard shard) {
   }
 
   /**
-   * Whether the cluster no longer needed a departed shard's keys at the given time, according to
-   * the shard's {@link #SETTLED} file.
+   * Whether a shard that left the cluster was settled at the given time, according to its {@link
+   * #SETTLED} file. A restore does not need the keys of a settled shard.
    */
   public static boolean isSettled(Location backup, ShardList.Shard shard, long millis)
       throws IOException {
     String text = backup.resolve(shard.name()).text(SETTLED);
     long since = text != null && text.matches("\\d{1,15}\n") ? Long.parseLong(text.strip()) : 0;
-    // A shard can leave, rejoin and then be lost. So ignore the file if its time is before the
-    // shard's latest departure.
+    // Ignore the file if it was written for an earlier departure. A shard can leave the cluster,
+    // rejoin it, and then be lost.
     return shard.goneSince() <= since && since <= Math.max(millis, shard.goneSince());
   }
 
   /**
-   * Whether the lost shard may have had any of the keys to restore. This searches the last state in
-   * the shard's backup, and ignores keys that had expired by the given time. Returns true if the
-   * shard has no backup.
+   * Whether the lost shard may have held any of the keys that the user wants to restore. Searches
+   * the dataset at the end of the shard's backup, ignoring keys that had expired by the given time.
+   * Returns true if the shard has no backup.
    */
   boolean mayHold(KeyChoice choice, long millis) throws IOException {
     Location own = backup.resolve(shard.name());
@@ -80,7 +82,10 @@ public record LostShard(Location backup, ShardList.Shard shard) {
         .formatted(shard.name(), Moment.of(shard.goneSince()));
   }
 
-  /** Returns instructions for recovering the shard's keys or marking the shard as drained. */
+  /**
+   * Returns instructions for the operator: either restore the shard's keys, or confirm that they
+   * were all migrated before the shard left.
+   */
   public String remedy() {
     return "Restore them from %s and run `millrace backup settle %s %s`; or, if it was drained, run only that command, with --drained"
         .formatted(backup.resolve(shard.name()).address(), backup.address(), shard.name());

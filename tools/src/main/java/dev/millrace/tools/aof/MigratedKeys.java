@@ -14,9 +14,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Decides which copy to restore of each key that MIGRATE was moving at the restore point. Such a
- * key can appear on both shards, or on neither if the shards' clocks differ. Key names use one char
- * per byte.
+ * Handles the keys that MIGRATE was moving at the restore point, and decides from which shard each
+ * one is restored. Such a key can be in the backups of both shards. If the shards' clocks differ,
+ * it can also be missing from both.
+ *
+ * <p>Key names are stored as strings with one char per byte.
  *
  * <p>Owned by: one thread.
  */
@@ -43,8 +45,8 @@ final class MigratedKeys {
   }
 
   /**
-   * Registers the keys to restore that MIGRATE recently removed from the source shard. Each key
-   * counts as missing until {@link #found} reports it on some shard.
+   * Records the selected keys that MIGRATE removed from a shard shortly before the restore point.
+   * Each of them counts as missing until {@link #found} is called for it.
    */
   void expect(ShardMoves source, Predicate<byte[]> selected) {
     source.departures().keySet().stream()
@@ -66,7 +68,8 @@ final class MigratedKeys {
   }
 
   /**
-   * Chooses one version of each key. Call this after reporting all keys to {@link #found}.
+   * Decides from which shard each key is restored. The caller must first pass all keys to {@link
+   * #found}.
    *
    * @throws IOException if a key is lost, or its correct version cannot be determined
    */
@@ -98,9 +101,9 @@ final class MigratedKeys {
   }
 
   /**
-   * Checks a key that MIGRATE removed from its source, but that is on no shard now. That is fine if
-   * another shard may have received the key and then deleted it. Otherwise the restore would lose
-   * the key, so this throws.
+   * Throws if the restore would lose a migrated key. MIGRATE has removed the key from its source
+   * shard, and no shard has it at the restore point. This is accepted only if another shard may
+   * have received the key and then deleted it.
    */
   private void requireArrival(String name) throws IOException {
     for (ShardMoves source : shards) {
@@ -124,8 +127,8 @@ final class MigratedKeys {
   }
 
   /**
-   * Keeps the source shard's version of a key, because the source serves the key until MIGRATE
-   * deletes it.
+   * Resolves a key that exists on several shards. The source of the migration wins, because the
+   * source serves the key until MIGRATE deletes it there.
    */
   private void keepOriginal(String name, List<Version> all) throws IOException {
     all.sort(Comparator.comparingLong(version -> arrivalMillis(version, name)));

@@ -50,8 +50,8 @@ public final class Moment {
   }
 
   /**
-   * Parses a time to Unix milliseconds. A time without a fraction means the last millisecond of
-   * that second.
+   * Parses a time to Unix milliseconds. A time in whole seconds includes that entire second, so
+   * 18:30:00 means 18:30:00.999.
    *
    * @throws DateTimeException if the time is invalid or ambiguous
    */

@@ -16,9 +16,11 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Chooses the backup offset at which to seed a new replica, so that the master will grant a partial
- * resync. It does not test this with PSYNC, because a refusal would make the master start a
- * snapshot.
+ * Seeds a new replica from a backup. Chooses an offset in the backup from which the master will
+ * accept a partial resync.
+ *
+ * <p>This class predicts the master's answer instead of sending PSYNC, because a refused PSYNC
+ * would make the master start a snapshot.
  */
 record NewReplica(Login login, Address master) {
   private static final int REPLY_SECONDS_MAX = 10;
@@ -72,8 +74,9 @@ record NewReplica(Login login, Address master) {
     }
     long gapBytes = info.number("master_repl_offset") - offset;
     long percent = gapPercentOf(server);
-    // The master chooses a full sync if the gap exceeds a percentage of its base snapshot's size.
-    // Estimate that size from the backup's newest base snapshot.
+    // The master chooses a full sync if a replica is too far behind. The limit is a percentage of
+    // the size of the master's base snapshot. Use the backup's newest snapshot to estimate that
+    // size.
     long baseBytes = branch.bases().isEmpty() ? 0 : branch.bases().getLast().bytes();
     if (percent > 0 && baseBytes > 0 && gapBytes > baseBytes / 100.0 * percent) {
       throw refusal("the backup is " + gapBytes + " bytes behind, more than its " + GAP_SETTING);

@@ -36,8 +36,8 @@ final class OwnedKeys implements AutoCloseable {
   }
 
   /**
-   * Loads only the slots that a migration has affected. That is enough for a caller that uses only
-   * {@link #forEachLeftOut}.
+   * Loads only the keys in slots that a migration has affected. {@link #forEachLeftOut} needs no
+   * other keys.
    */
   void loadMoved(List<RestorePoint> points) throws IOException {
     readMoves(points);
@@ -97,8 +97,8 @@ final class OwnedKeys implements AutoCloseable {
   }
 
   /**
-   * Finds the shards that own keys in the slot, and returns how many there are. Removes the slot
-   * from the slot set of every other shard.
+   * Finds the shards that own keys in the slot, and returns how many there are. The other shards'
+   * keys in this slot are excluded from the restore.
    */
   private int keepOwners(int slot) throws IOException {
     List<ShardMoves> holders =

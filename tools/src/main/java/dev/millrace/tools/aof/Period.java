@@ -52,8 +52,8 @@ final class Period {
   private record Bound(Kind kind, long value) {}
 
   /**
-   * Returns the offset ranges to read. Warns through {@code notes} if they cover less than was
-   * requested.
+   * Returns the offset ranges to read. If only part of the requested period is available, passes a
+   * warning to {@code notes}.
    */
   List<StreamRange> rangesIn(List<Timeline> timelines, Consumer<String> notes) throws IOException {
     Bound first = bound("--from", from, fromOffset, timelines.getFirst());
@@ -123,8 +123,8 @@ final class Period {
   }
 
   /**
-   * Throws if the range needs a segment that is listed in the manifest but missing on disk.
-   * Retention does not delete listed segments, so the segment was lost.
+   * Throws if the range needs a segment that is listed in the manifest but missing on disk. Such a
+   * segment was lost, because the server never deletes a segment that its manifest lists.
    */
   private static void requireListedSegments(Branch branch, long from, long to) throws IOException {
     if (from < to && branch.kind() == Branch.Kind.AOF && branch instanceof DirectoryBranch aof) {
@@ -154,8 +154,8 @@ final class Period {
     if (offset != null) {
       throw refusal("specify either %1$s or %1$s-offset".formatted(option));
     }
-    // Accept an offset in any segment. Unlike a restore, `aof top` needs no base snapshot, so it
-    // can also read the segments before the oldest one.
+    // Accept an offset in any segment, even before the oldest base snapshot. Unlike a restore, `aof
+    // top` needs no snapshot.
     LongPredicate isReadable =
         at ->
             timeline.branches().stream()

@@ -25,8 +25,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code millrace restore}: point-in-time recovery into a new data directory, or of selected keys
- * into a running server. The AOF is only read, so its server or backup may keep writing.
+ * {@code millrace restore}: point-in-time recovery. Restores either the whole dataset into a new
+ * data directory, or selected keys into a running server. The command only reads the source AOF, so
+ * a server or backup process may keep writing to it.
  */
 @Command(
     name = "restore",

@@ -14,11 +14,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An offset to restore to, with the verified base snapshot and segments needed to reach it.
+ * An offset to restore to, together with the verified files from which the dataset at that offset
+ * is rebuilt.
  *
- * @param base null if the replication stream starts from an empty dataset
- * @param segments the segments after the base; the last one ends at {@code offset}
- * @param time the latest known time at or before the offset, or null
+ * @param base the snapshot to load first; null if the replication stream starts from an empty
+ *     dataset
+ * @param segments the segments to replay after the snapshot; the last one ends at {@code offset}
+ * @param time the last timestamp at or before the offset, or null
  */
 public record RestorePoint(
     Branch branch,
@@ -29,8 +31,8 @@ public record RestorePoint(
     implements PastStream {
 
   /**
-   * Creates a restore point after the last complete command or transaction up to offset {@code
-   * wanted}.
+   * Creates a restore point at the given offset, and verifies its files. An offset inside a command
+   * or transaction is rounded down to the previous boundary.
    *
    * @throws IOException if any required data is missing or corrupt
    */
@@ -70,7 +72,10 @@ public record RestorePoint(
         branch, base, segments, end[0], time == null ? branch.times().lastUpTo(end[0]) : time);
   }
 
-  /** Returns the newest base snapshot at or before the offset that passes verification. */
+  /**
+   * Returns the newest base snapshot at or before the offset. Skips snapshots that fail
+   * verification.
+   */
   private static Branch.@Nullable Base intactBase(Branch branch, long offset) throws IOException {
     String problem = "";
     for (Branch.Base base : branch.bases().reversed()) {

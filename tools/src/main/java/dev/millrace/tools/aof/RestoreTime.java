@@ -86,9 +86,9 @@ final class RestoreTime {
   }
 
   /**
-   * Throws if the shard joined the cluster while the backup existed, and the given time is before
-   * the shard's first timestamp. The shard may already have owned slots at that time, and their
-   * keys could not be restored.
+   * Checks a shard that joined the cluster after the backup had started. Throws if the shard's own
+   * backup begins after the restore time. The shard may already have owned slots at the restore
+   * time, and the keys in those slots would be missing.
    */
   private static void requireBegun(ShardList.Shard shard, Timeline timeline, long millis)
       throws IOException {

@@ -60,8 +60,8 @@ final class RestoredDirectory {
    * @param keepExpired whether to remove the TTL of keys that have expired since the restore point
    * @param leftOut the keys to omit; must be empty if the directory is for a new replica
    * @param master the master's replication ID if the directory is for a new replica; otherwise null
-   * @return the options that the server needs to find an AOF with a non-default directory or file
-   *     name
+   * @return the options with which the server must be started if the AOF has a non-default
+   *     directory or file name
    */
   static String write(
       RestorePoint point,

@@ -12,7 +12,7 @@ import java.util.Map;
 /**
  * A server's current and earlier replication IDs.
  *
- * @param validUpTo for each ID, the offset up to which the server shares that history
+ * @param validUpTo maps each ID to the last offset that the server reached under that ID
  */
 public record ServerHistory(Map<String, Long> validUpTo) {
   /**
@@ -38,7 +38,8 @@ public record ServerHistory(Map<String, Long> validUpTo) {
         validUpTo.put(all.get(i).toString(), (Long) all.get(i + 1));
       }
     } catch (ErrorReply _) {
-      // Redis and Valkey lack this command, and know only the two replication IDs in INFO.
+      // Redis and Valkey do not have MILLRACE HISTORY. For them, use only the two replication IDs
+      // from INFO.
     }
     return new ServerHistory(validUpTo);
   }

@@ -9,12 +9,15 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the write timestamps of a server's AOF from its {@code times} file and its ledger. */
+/**
+ * Finds out when the offsets of a server's AOF were written. The timestamps come from the AOF's
+ * {@code times} file and from its ledger.
+ */
 record ServerTimes(DirectoryBranch branch) {
   /**
-   * The ledger keeps fewer checkpoints as they get older. The time between two checkpoints can be
-   * their age divided by this number: for example, one minute for checkpoints that are 256 minutes
-   * old.
+   * Determines how far apart old checkpoints can be. The ledger merges checkpoints as they age,
+   * until the gap between them is up to 1/256 of their age. For example, checkpoints that are 256
+   * minutes old can be one minute apart.
    */
   private static final long LEDGER_PARTS = 256;
 
@@ -40,8 +43,8 @@ record ServerTimes(DirectoryBranch branch) {
   }
 
   /**
-   * Derives timestamps from the ledger's checkpoints. This covers data from earlier Millrace
-   * releases, which is not in the {@code times} file. In those releases, a master wrote a
+   * Derives timestamps from the ledger's checkpoints. This is needed for data written by earlier
+   * Millrace releases, which had no {@code times} file. In those releases, a master wrote a
    * checkpoint within a second of each write.
    */
   private List<TimeMark> marksOfLedger(long upTo) {

@@ -24,18 +24,18 @@ public final class ShardList {
   public static final String FILE = "shards";
 
   /**
-   * The file that lists the times, in Unix milliseconds, at which a different cluster took over the
-   * backup.
+   * The name of the file that records when the backup switched to a different cluster. Each line
+   * holds the time of one switch, in Unix milliseconds.
    */
   public static final String REPLACED = "replaced";
 
   /**
    * A master with its replicas. Times are in Unix milliseconds.
    *
-   * @param absentUntil when the backup last saw the cluster before this shard joined; 0 if the
-   *     shard was there from the start
-   * @param goneSince when the backup first saw that the shard had no slots left; 0 while it has
-   *     slots
+   * @param absentUntil the last time at which the backup process saw the cluster without this
+   *     shard; 0 if the shard was there from the start
+   * @param goneSince the time at which the backup process noticed that the shard had lost all its
+   *     slots; 0 while it has slots
    */
   public record Shard(String name, long absentUntil, long goneSince, Set<String> nodes) {
     /** Whether the shard has left the cluster. */
@@ -51,7 +51,9 @@ public final class ShardList {
 
   private ShardList() {}
 
-  /** The shards; none if the directory is not the backup of a cluster. */
+  /**
+   * Reads the shard list. Returns an empty list if the directory is not the backup of a cluster.
+   */
   public static List<Shard> read(Path data) throws IOException {
     Path file = data.resolve(FILE);
     return Files.isRegularFile(file) ? parse(Files.readAllBytes(file), file.toString()) : List.of();

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShardMoves {
   /**
-   * The most by which the clocks of two shards are assumed to differ. The order of two events on
-   * different shards is known only if their times are further apart than this.
+   * The largest assumed difference between the clocks of two shards. If events on two shards are
+   * closer in time than this, their order is unknown.
    */
   static final long CLOCK_SKEW_MILLIS = 5000;
 
@@ -51,7 +51,10 @@ final class ShardMoves {
      * starts to import the slot, and when it loses the slot.
      */
     MARKED,
-    /** The shard became the owner of the slot, so its keys in the slot are no longer copies. */
+    /**
+     * The shard became the owner of the slot. The keys that it imported are now its own, and are no
+     * longer marked as copies.
+     */
     TAKEN_OVER,
     /** The shard deleted its copy of the slot's keys. */
     DISCARDED,
@@ -106,8 +109,8 @@ final class ShardMoves {
 
   private void take(Request request, long millis) {
     if (request.is(0, PING)) {
-      // A PING labels a transaction as part of a migration. Keep the first label until EXEC,
-      // because a later PING may just carry the checksum of a long command.
+      // A migration labels its transactions with a PING. Keep that label until EXEC. Ignore further
+      // PINGs in the transaction, which may just carry the checksum of a long command.
       label = label == null ? MigrationLabel.of(request) : label;
     } else if (request.is(0, EXEC)) {
       label = null;
@@ -162,13 +165,15 @@ final class ShardMoves {
     int slot = slot(request, key);
     writeMillis[slot] = millis;
     if (label != MigrationLabel.OUT) {
-      // If a slot import made this write, treat the slot's keys as copies even without a marker
-      // key. FLUSHALL deletes the marker keys, but the import continues briefly afterwards.
+      // If this write belongs to a slot import, the slot's keys are copies of another shard's keys.
+      // The marker keys do not always show this: FLUSHALL deletes them, and the import continues
+      // briefly afterwards.
       copies.set(slot, label == MigrationLabel.IN);
     }
     if (request.is(0, RESTORE_ASKING)) {
-      // MIGRATE delivered this key, so the slot no longer holds copies: SETSLOT IMPORTING has
-      // deleted them. Unmark only this slot, and leave the rest of the marker's range marked.
+      // MIGRATE delivered this key, so SETSLOT IMPORTING ran earlier and deleted any copied keys in
+      // the slot. Stop marking the slot as a copy. A marker key covers a range of slots, and the
+      // others stay marked.
       marks.values().forEach(slots -> slots.clear(slot));
       note(slot, Event.KEY_ARRIVED, millis);
     } else if (label == MigrationLabel.OUT && request.is(0, DEL)) {
@@ -186,8 +191,9 @@ final class ShardMoves {
   }
 
   /**
-   * Finds the slots for which {@link #isFinalCopy} is true, by reading the stream after the restore
-   * point. Stops when the answer is known for every copied slot, or when the intact data ends.
+   * Computes {@link #isFinalCopy} for each slot that is marked as a copy. This requires reading the
+   * stream beyond the restore point. Stops when all such slots are decided, or at missing or
+   * corrupt data.
    */
   private void findFinalCopies() {
     BitSet unchanged = (BitSet) copies.clone();
@@ -207,8 +213,8 @@ final class ShardMoves {
         }
       }
     } catch (IOException corruptAfterThePoint) {
-      // Stop reading. The remaining copies do not count as final, so a restore that needs them will
-      // fail.
+      // The stream after the restore point is unreadable. isFinalCopy() stays false for the
+      // undecided slots, so a restore that depends on them will fail.
     }
   }
 
@@ -232,7 +238,8 @@ final class ShardMoves {
   }
 
   /**
-   * Returns the last write to each given key, omitting keys not written since the base snapshot.
+   * Finds the last write to each of the given keys. The result has only the keys that were written
+   * after the base snapshot.
    */
   Map<String, LastWrite> lastWrites(Set<String> keys) throws IOException {
     Map<String, LastWrite> found = new HashMap<>();
@@ -268,7 +275,10 @@ final class ShardMoves {
     return time == null ? Long.MAX_VALUE : time.millis();
   }
 
-  /** The time of the base snapshot. Migration events before this time cannot be seen. */
+  /**
+   * The time of the base snapshot. The scan starts at the snapshot, so earlier migration events are
+   * unknown.
+   */
   long baseMillis() {
     return baseMillis;
   }
@@ -279,8 +289,8 @@ final class ShardMoves {
   }
 
   /**
-   * Whether this shard's copy of the slot was already complete at the restore point. It was
-   * complete if the shard later became the slot's owner, with no write to the slot in between.
+   * Whether this shard had already imported the slot completely at the restore point. We know that
+   * it had if it later became the slot's owner, with no write to the slot in between.
    */
   boolean isFinalCopy(int slot) {
     return finalCopies.get(slot);
@@ -300,14 +310,17 @@ final class ShardMoves {
     return writeMillis[slot];
   }
 
-  /** The deletion time of each key that MIGRATE removed shortly before the restore point. */
+  /**
+   * Returns the keys that MIGRATE removed from this shard shortly before the restore point, each
+   * with the time of its removal.
+   */
   Map<String, Long> departures() {
     return departures;
   }
 
   /**
-   * Maps an offset to the latest time at which it can have been written. Offsets must be queried in
-   * ascending order.
+   * Gives an upper bound for the time at which an offset was written. The caller must query offsets
+   * in ascending order.
    */
   private final class Times {
     private final Iterator<TimeMark> later;

@@ -17,9 +17,9 @@ final class SlotOwners {
   private SlotOwners() {}
 
   /**
-   * Finds the owners of a slot.
+   * Returns the shards from which the keys of a slot are restored.
    *
-   * @param holders the shards that have keys in it
+   * @param holders the shards that have keys in the slot
    * @throws IOException if the backup does not show which shard owned the keys
    */
   static List<ShardMoves> of(int slot, List<ShardMoves> shards, List<ShardMoves> holders)
@@ -33,8 +33,8 @@ final class SlotOwners {
     if (!owners.isEmpty()) {
       return owners;
     }
-    // No owner has keys in the slot. Fall back to a copy that did not change again before its shard
-    // took over the slot. Such a copy equals what the previous owner served.
+    // Only shards that do not own the slot have keys in it. If one of them had finished importing
+    // the slot, use its keys. They equal the keys that the previous owner served.
     if (shards.stream().anyMatch(shard -> shard.isFinalCopy(slot))) {
       return holders.stream().filter(holder -> holder.isFinalCopy(slot)).toList();
     }
@@ -53,8 +53,8 @@ final class SlotOwners {
   }
 
   /**
-   * Whether {@code holder} has lost the slot to another shard, but had not yet learned of that at
-   * the restore point.
+   * Whether the given shard still considered itself the slot's owner at the restore point, although
+   * another shard had taken the slot over.
    */
   private static boolean isSuperseded(
       ShardMoves holder, int slot, List<ShardMoves> shards, List<ShardMoves> holders)
@@ -67,9 +67,9 @@ final class SlotOwners {
         if (holder.writeMillis(slot) <= handoff) {
           return true;
         }
-        // The holder wrote to the slot after the other shard took it over. That is a conflict only
-        // if the other shard has keys in the slot too. Otherwise the slot may have moved back while
-        // it was empty, which leaves no trace in the replication stream.
+        // This shard wrote to the slot after the other shard took it over. If both shards have keys
+        // in the slot, they conflict. If the other shard has none, the slot may simply have moved
+        // back: migrating an empty slot leaves no trace in the replication stream.
         if (holders.contains(other)) {
           throw new IOException(
               "both "

@@ -27,8 +27,8 @@ final class StreamCursor {
   }
 
   /**
-   * Advances to the next command. Returns false at the end or at an incomplete command, and must
-   * not be called again then.
+   * Advances to the next command. Returns false if no complete command is left. Do not call this
+   * again after it has returned false.
    */
   boolean next() {
     if (commands.scan(bytes, end) != CommandScanner.Found.COMMAND) {

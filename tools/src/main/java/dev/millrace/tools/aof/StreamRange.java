@@ -45,7 +45,8 @@ record StreamRange(Branch branch, long from, long to) {
   }
 
   /**
-   * Verifies and decodes the range, and returns the database selected at its end.
+   * Verifies and decodes the range. Returns the number of the database that is selected at the end
+   * of the range.
    *
    * @param progress receives the size of each chunk read
    */

@@ -9,13 +9,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Branch}es of one server or shard in a {@link Location}, oldest first. A backup starts
- * a new branch whenever the master's stream does not continue the previous one.
+ * The stored history of one server or shard in a {@link Location}: a list of {@link Branch}es,
+ * oldest first. A backup starts a new branch whenever the master's stream does not continue from
+ * the end of the backup.
  *
  * @param name the location's name
  */
 public record Timeline(String name, List<Branch> branches) {
-  /** Opens a data directory, a backup, or one AOF directory; throws when it holds no AOF. */
+  /**
+   * Opens a data directory, a backup directory or an AOF directory. Throws if the directory holds
+   * no AOF.
+   */
   public static Timeline of(Path directory) throws IOException {
     return new DirectoryLocation(directory).timeline();
   }
@@ -41,9 +45,9 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Returns a message for each break in the backup's history, up to the branch {@code last}. In one
-   * kind of break, an unrelated dataset replaced the data, for example after a restore or a restart
-   * without data. In the other kind, the master went back to an earlier offset.
+   * Returns a message for each break in the backup's history, up to the given branch. A break has
+   * one of two causes. Either an unrelated dataset replaced the data, for example after a restore
+   * or a restart without data. Or the master went back to an earlier offset.
    */
   public List<String> replacementsUpTo(Branch last) throws IOException {
     List<String> lines = new ArrayList<>();
@@ -72,8 +76,9 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Returns the first timestamp of the {@link Branch} after the earlier branches ended, or null if
-   * there is none. {@link #atTime} selects the branch from that time on.
+   * Returns the timestamp from which {@link #atTime} selects this {@link Branch}, or null if there
+   * is none. Branches can overlap in time, so this skips the timestamps up to the end of the
+   * earlier branches.
    */
   public @Nullable TimeMark firstMarkOf(Branch branch) throws IOException {
     return branch.times().firstAfter(latestMillis(branches.subList(0, branches.indexOf(branch))));

@@ -55,8 +55,8 @@ final class TopCommand implements Callable<Integer> {
       List<StreamRange> ranges = period.rangesIn(location.timelines(), notes::add);
       WriteCounts counts = new WriteCounts();
       counts.add(ranges, report::progress);
-      // Reading the ranges verified their segments, which can produce new notes for the user. Add
-      // those to the report.
+      // The segments were verified while they were read. Add any notes from that verification to
+      // the report.
       for (StreamRange range : ranges) {
         for (String note : range.branch().notes()) {
           String line = range.branch().address() + ": " + note;

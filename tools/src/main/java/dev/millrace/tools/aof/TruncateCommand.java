@@ -23,7 +23,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * {@code millrace aof truncate}: discards the end of an AOF. A server refuses to start from a
- * corrupt AOF and leaves this decision to the operator. Refused while a process has the AOF open.
+ * corrupt AOF, so the operator must decide whether to discard the corrupt part. The command fails
+ * while another process has the AOF open.
  */
 @Command(
     name = "truncate",
@@ -80,7 +81,8 @@ final class TruncateCommand implements Callable<Integer> {
       throw new IOException(
           "process " + user.getAsLong() + " has " + log.path() + " open: stop the server first");
     }
-    // Also take the lock, because /proc does not show other users' processes or other containers.
+    // Take the directory lock too. The check above uses /proc, so it misses the processes of other
+    // users and other containers.
     String owner = "process " + ProcessHandle.current().pid() + " (millrace aof truncate)";
     try (DirectoryLock _ =
         DirectoryLock.take(Environment.SYSTEM, log.path(), owner, Duration.ZERO)) {

@@ -14,9 +14,11 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * A chart of the write rate over time. Each row covers several intervals and shows the busiest one,
- * because a mean hides a short peak. Intervals start at one second and are widened to keep their
- * number bounded (law L7).
+ * A chart of the write rate over time.
+ *
+ * <p>Writes are counted in intervals of one second. If there are too many intervals, they are
+ * merged into longer ones (law L7). Each row of the chart covers several intervals and shows the
+ * busiest one, because a mean would hide a short peak.
  *
  * <p>Owned by: one thread.
  */
@@ -43,7 +45,10 @@ final class WriteRate {
     }
   }
 
-  /** The accumulator for writes at this time, valid until the next call. */
+  /**
+   * Returns the counters of the interval that contains the given time. The result is valid only
+   * until the next call, which may merge intervals.
+   */
   Sum at(long millis) {
     while (intervals.size() >= INTERVALS_MAX) {
       Map<Long, Sum> finer = intervals;

@@ -171,7 +171,8 @@ public final class BackupCommand implements Callable<Integer> {
         stop.countDown();
       }
     }
-    // Report the shards that failed to store their last received bytes while stopping.
+    // When a shard's backup stops, it stores the last bytes that it received. Report any failure to
+    // do so.
     for (Future<?> shard : running.values()) {
       if (shard.state() == Future.State.FAILED) {
         say("the backup lacks the last writes: " + Trouble.describe(shard.exceptionNow()));
@@ -179,7 +180,9 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  /** A query to the servers that throws {@link NoMasterException} while there is no master. */
+  /**
+   * A query to the servers. It throws {@link NoMasterException} if there is currently no master.
+   */
   @FunctionalInterface
   private interface Lookup<T> {
     T run() throws IOException;

@@ -100,8 +100,9 @@ final class BackupCopy {
         source.verify(segment, segment.end());
       }
     }
-    // Split the copy at each base snapshot, where a new segment must begin, and at each change of
-    // replication ID, which needs a new writer.
+    // Copy the stream in pieces. A new piece starts at each base snapshot, because a segment must
+    // begin there. One also starts at each new replication ID, because a writer handles only one
+    // ID.
     NavigableSet<Long> cuts = new TreeSet<>(source.ids().keySet());
     source.bases().forEach(base -> cuts.add(base.offset()));
     cuts.add(copied.end());

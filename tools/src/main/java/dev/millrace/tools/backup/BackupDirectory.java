@@ -41,8 +41,8 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   }
 
   /**
-   * Returns the AOF directory being written. It has the default name, so a server started in the
-   * backup directory loads it.
+   * Returns the AOF directory that the backup currently writes to. It has the default name of an
+   * AOF directory, so a server can start directly from the backup.
    */
   private Path current() {
     return data.resolve(CURRENT);
@@ -156,9 +156,9 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   }
 
   /**
-   * Makes the newly written AOF directory the current one. It first renames the old directory, and
-   * then gives the new directory the default name. After a crash between the two renames, the next
-   * run continues from the old directory.
+   * Replaces the current AOF directory with the newly written one. This takes two renames: the old
+   * directory gets another name, and then the new directory gets the default name. After a crash
+   * between the two, the next run continues from the old directory.
    */
   private void install() throws IOException {
     if (Files.exists(current())) {

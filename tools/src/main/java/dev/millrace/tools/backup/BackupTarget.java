@@ -60,15 +60,22 @@ interface BackupTarget extends AutoCloseable {
       throws IOException;
 
   /**
-   * Starts a new backup history that contains the current history's data up to the divergence
-   * point.
+   * Starts a new backup history after the master has diverged from the backup. The new history
+   * shares the old one's data up to the divergence point.
    */
   void fork(RestorePoint divergence, ReplicationId id) throws IOException;
 
-  /** Opens a writer that appends to the newest backup history under this replication ID. */
+  /**
+   * Opens a writer that appends to the newest backup history.
+   *
+   * @param id the replication ID of the data that will be appended
+   */
   BranchWriter append(ReplicationId id) throws IOException;
 
-  /** Deletes old data as {@link Pruning} decides, either now or after the pending uploads. */
+  /**
+   * Deletes the old data that {@link Pruning} selects. In a bucket, the deletion waits until the
+   * pending uploads are done.
+   */
   void prune(RetentionOptions limits) throws IOException;
 
   /**
@@ -90,12 +97,13 @@ interface BackupTarget extends AutoCloseable {
   void close() throws IOException;
 
   /**
-   * Returns the last timestamp that the backup has up to this offset. The caller fetches only later
+   * Returns the backup's last timestamp at or before this offset. The caller fetches only later
    * timestamps from the master.
    *
-   * <p>A new backup history has no timestamps yet, so it gets the time at which the previous
-   * history ended. The master may report that it was already idle at this offset before then. That
-   * is ignored, because the master may have restarted from an older copy of its data.
+   * <p>A new backup history has no timestamps yet. In that case, this returns the time at which the
+   * previous history ended, so the caller ignores any earlier timestamps that the master has for
+   * this offset. They could mislead, because the master may have restarted from an older copy of
+   * its data.
    *
    * @param continued whether the stream continues the newest backup history
    */

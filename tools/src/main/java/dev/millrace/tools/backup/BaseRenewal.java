@@ -54,9 +54,11 @@ final class BaseRenewal implements AutoCloseable {
   }
 
   /**
-   * Requests a base snapshot if one is due. Blocks until the server reports the snapshot's offset,
-   * so the caller reads nothing from the replication stream meanwhile. That is intended: a segment
-   * must begin at that offset, so the backup must not read past it first.
+   * Requests a base snapshot if one is due, and blocks until the server reports the snapshot's
+   * offset.
+   *
+   * <p>A new segment must begin at that offset. Blocking keeps the caller from reading the
+   * replication stream past the offset before it is known.
    */
   void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse)
       throws IOException {
@@ -119,8 +121,8 @@ final class BaseRenewal implements AutoCloseable {
   }
 
   /**
-   * Ensures that a segment begins at the offset. Returns false if that is impossible, or if the
-   * offset is not after the current base snapshot.
+   * Prepares for a new base snapshot by making a segment begin at its offset. Returns false if that
+   * is impossible, or if the snapshot would be no newer than the current one.
    */
   private boolean prepareBaseAt(long offset) throws IOException {
     return offset > baseOffset && (writer.hasCutAt(offset) || writer.cutAt(offset));
@@ -137,8 +139,9 @@ final class BaseRenewal implements AutoCloseable {
     }
     try {
       if (ready.file.state() == Future.State.FAILED) {
-        // Retry soon if the download can be resumed, because the master then needs no new snapshot.
-        // But keep the long delay if the master refused to resume in this attempt.
+        // Retry soon if the download can be resumed, because resuming does not make the master take
+        // another snapshot. But if the master has just refused to resume, wait for the normal retry
+        // delay.
         BasePart held = target.heldPart();
         if (held != null && (offered == null || offered.base().equals(held.base()))) {
           notBeforeMillis = System.currentTimeMillis() + RESUME_MILLIS;

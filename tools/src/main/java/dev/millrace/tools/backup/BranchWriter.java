@@ -40,12 +40,15 @@ abstract class BranchWriter implements AutoCloseable {
   /** The local file that the open segment's bytes are appended to. */
   abstract FileChannel segmentFile();
 
-  /** Finishes the open segment at {@link #received}, and opens the next one. */
+  /**
+   * Ends the open segment after its last complete command or transaction (see {@link #received}),
+   * and opens the next segment.
+   */
   abstract void nextSegment() throws IOException;
 
   /**
-   * Persists all complete commands and transactions, and the given timestamps, either now or with
-   * the next upload.
+   * Persists the given timestamps and all complete commands and transactions. A directory stores
+   * them immediately, and a bucket stores them with the next upload.
    */
   abstract void commit(List<TimeMark> marks) throws IOException;
 
@@ -55,7 +58,9 @@ abstract class BranchWriter implements AutoCloseable {
   /** Whether a segment already begins at this offset. Segments of earlier writers count too. */
   abstract boolean hasCutAt(long offset);
 
-  /** Starts storing a base snapshot. The offset must have been passed to {@link #cutAt} before. */
+  /**
+   * Starts storing a base snapshot. The caller must first call {@link #cutAt} with the same offset.
+   */
   abstract NewBase newBase(long offset);
 
   /**
@@ -104,16 +109,16 @@ abstract class BranchWriter implements AutoCloseable {
   }
 
   /**
-   * Whether the period has elapsed. Also true if the clock was set back by at least the period, so
-   * that the backup does not stall.
+   * Whether the period has elapsed. Also returns true if the clock was set back by at least the
+   * period. Otherwise the backup would stall until the clock had caught up.
    */
   final boolean hasPassed(Duration period, long sinceMillis) {
     return Math.abs(clock.millis() - sinceMillis) >= period.toMillis();
   }
 
   /**
-   * Requests a segment boundary at the offset of a base snapshot. Returns false if the stream is
-   * already past that offset.
+   * Makes a new segment begin when the stream reaches this offset, as a base snapshot requires.
+   * Returns false if the stream is already past the offset.
    */
   boolean cutAt(long offset) throws IOException {
     cutAt = offset;

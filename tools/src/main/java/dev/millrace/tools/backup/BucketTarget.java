@@ -57,8 +57,10 @@ final class BucketTarget implements BackupTarget {
   private int bases;
 
   /**
-   * Creates the target. {@code uploader} will run a single task, which calls {@link #work} until
-   * the target is closed.
+   * Creates the target.
+   *
+   * @param uploader runs the upload loop, a single task that calls {@link #work} until the target
+   *     is closed
    */
   BucketTarget(Bucket bucket, BucketSettings settings, Executor uploader, Consumer<String> report) {
     this.settings = settings;
@@ -118,8 +120,8 @@ final class BucketTarget implements BackupTarget {
   }
 
   /**
-   * Checks periodically that no other writer has taken over the backup. The incremental uploads
-   * would not reveal a takeover: they are unconditional PUTs, so they would still succeed.
+   * Checks periodically that no other writer has taken over the backup. A separate check is needed
+   * because incremental uploads are unconditional PUTs, which succeed even after a takeover.
    */
   private boolean checkOwner() throws IOException {
     if (Math.abs(clock.millis() - ownerCheckedMillis) < OWNER_CHECK_MILLIS) {
@@ -208,8 +210,8 @@ final class BucketTarget implements BackupTarget {
     int number = ++bases;
     Supplier<BaseUpload> fresh = () -> new BaseUpload(catalog.contents(), number, taken, report);
     return new NewBase() {
-      // The upload that close() must discard. It is null if the upload is kept so that it can be
-      // resumed, or if it has been added to the backup.
+      // The upload that close() must discard. Null if the upload must survive, either to be resumed
+      // later or because it is now part of the backup.
       private @Nullable BaseUpload own;
 
       @Override

@@ -60,8 +60,9 @@ final class ClusterShards {
   }
 
   /**
-   * Whether the nodes belong to a different cluster than the one in the backup. That is the case if
-   * the backup has shards, but none of the nodes is in one of its current shards.
+   * Whether the nodes belong to a different cluster than the one in the backup. They do if they
+   * have no node ID in common with the backup's current shards. Returns false if the backup has no
+   * shards yet.
    */
   boolean isAnotherCluster(List<Node> nodes) throws IOException {
     List<Shard> shards = destination.shards();
@@ -85,8 +86,9 @@ final class ClusterShards {
     Map<String, Node> masters = new TreeMap<>();
     for (Node master : nodes.stream().filter(Node::hasSlots).toList()) {
       Set<String> members = idsOf(master.withReplicasAmong(nodes));
-      // A node can be listed under two shards, because the nodes of a shard that loses all its
-      // slots become replicas in another shard.
+      // Find this master's shard in the stored list, preferring a shard that still has slots. A
+      // node can be listed twice: when its shard loses all slots, the node becomes a replica in
+      // another shard.
       Shard known =
           before.stream()
               .filter(shard -> shard.nodes().contains(master.id))
@@ -138,8 +140,9 @@ final class ClusterShards {
 
   /**
    * Returns the last time at which the shard list was known to be complete, or 0 if it never was.
-   * This is the time of the previous {@link #update}. After a restart, it is the earliest time at
-   * which the backup of a current shard ends.
+   * Normally this is the time of the previous {@link #update}. Right after a restart there is none,
+   * so this looks at when each current shard's backup ends, and returns the earliest of those
+   * times.
    */
   private long lastSeenMillis(List<Shard> shards) throws IOException {
     if (updatedMillis != 0) {

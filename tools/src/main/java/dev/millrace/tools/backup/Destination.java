@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The directory or bucket that {@code millrace backup} was given. Its {@code toString} is its
- * address.
+ * The directory or bucket to which {@code millrace backup} writes. {@code toString} returns the
+ * path or URL.
  *
  * <p>Owned by: the thread that supervises the shards.
  */
@@ -34,8 +34,8 @@ interface Destination extends Closeable {
   }
 
   /**
-   * Acquires exclusive write access. While waiting as a standby, calls {@code admission} again
-   * periodically.
+   * Acquires exclusive write access. If another process is writing the backup, the callback decides
+   * what to do. While this process waits as a standby, the callback is asked again periodically.
    */
   void acquire(Admission admission) throws IOException, InterruptedException;
 

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 record Lineage(Set<String> ids, @Nullable ServerHistory history) {
   /**
-   * A failover is assumed to lose at most this many milliseconds of writes. If the backup has more
-   * than that after the point where a server diverged, the server is treated as a separate copy of
-   * the dataset.
+   * The most that a failover is assumed to lose, in milliseconds of writes. If a server lacks more
+   * of the backup's last writes than this, we treat it as a separate copy of the dataset, and not
+   * as the new master after a failover.
    */
   private static final long LOST_MILLIS_MAX = 60_000;
 
@@ -35,16 +35,16 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
     InfoText info = server.info("replication");
     Map<String, Long> validUpTo = new HashMap<>(ServerHistory.of(server, info).validUpTo());
     if (info.text("role").equals("slave")) {
-      // A replica that lags behind the backup has not diverged from it. So treat the replica's
-      // current replication ID as valid at every offset.
+      // Treat the replica's current replication ID as valid at every offset. Otherwise a replica
+      // that merely lags behind the backup would appear to have diverged from it.
       validUpTo.put(info.text("master_replid"), Long.MAX_VALUE);
     }
     return new Lineage(Set.of(), new ServerHistory(validUpTo));
   }
 
   /**
-   * Returns the IDs of the backup's latest dataset: the last replication ID, or the node IDs of a
-   * cluster.
+   * Returns the IDs that identify the newest dataset in the backup. For a single server, that is
+   * its last replication ID. For a cluster, it is the node IDs.
    */
   static List<String> idsOf(Location backup) throws IOException {
     return backup.shards().isEmpty()
@@ -59,7 +59,8 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
   }
 
   /**
-   * Whether the running servers continue a dataset from the point where its backup ends.
+   * Whether the running servers hold a dataset from the backup, so that their writes continue where
+   * its backup ends.
    *
    * @param dataset the replication IDs or cluster node IDs that identify that dataset in the backup
    */

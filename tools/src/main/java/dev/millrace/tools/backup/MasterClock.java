@@ -42,8 +42,9 @@ final class MasterClock implements AutoCloseable {
   private long firstSampledOffset = -1;
 
   /**
-   * Creates a clock that collects the timestamps later than {@code known} for replication ID {@code
-   * id}.
+   * Creates a collector of timestamps for one replication ID.
+   *
+   * @param known the last timestamp that the backup already has. Only later ones are collected
    */
   MasterClock(Login login, Address address, ReplicationId id, TimeMark known, SourceAge sourceAge) {
     this.sourceAge = sourceAge;
@@ -103,8 +104,8 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Fetches timestamps with MILLRACE TIMES and queues those that are not later than {@code sample}.
-   * Returns false if the queue fills up before all of them are read.
+   * Fetches timestamps with MILLRACE TIMES and queues them, up to the offset and time of the given
+   * sample. Returns false if the queue fills up first.
    */
   private boolean readRecorded(RespConnection server, TimeMark sample) throws IOException {
     while (waiting.size() < WAITING_MAX) {
@@ -138,10 +139,10 @@ final class MasterClock implements AutoCloseable {
   /**
    * Adds a timestamp that the server recorded.
    *
-   * <p>The server may have recorded it while it was still a replica. Such a timestamp is useful,
-   * because it tells when the last writes before a failover happened. But it is used only if it
-   * closely follows the previous timestamp. After a longer gap, the replica may have been
-   * disconnected and received the writes late.
+   * <p>If the server was still a replica then, the timestamp says when it received the write. We
+   * need such timestamps to date the last writes before a failover. But we use one only if it
+   * closely follows the previous timestamp. A longer gap may mean that the replica was disconnected
+   * and received the write late.
    */
   void addRecorded(TimeMark mark) {
     long pauseMillis = mark.millis() - last.millis();
@@ -153,8 +154,8 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Thins out the samples, keeping the first one of each second. If the offset has changed, the
-   * last sample of the previous second is kept too.
+   * Queues a sample if it is the first one in its second, and skips it otherwise. If the offset has
+   * changed since the last queued timestamp, also queues the last sample of the previous second.
    */
   private void addSample(TimeMark sample) {
     if (firstSampledOffset < 0) {

@@ -3,7 +3,9 @@ package dev.millrace.tools.backup;
 import dev.millrace.tools.resp.Address;
 import org.jspecify.annotations.Nullable;
 
-/** Supplies the server that a backup should currently follow. Thread-safe. */
+/**
+ * Supplies the address of the server from which a backup should currently replicate. Thread-safe.
+ */
 @FunctionalInterface
 interface MasterSource {
   /**

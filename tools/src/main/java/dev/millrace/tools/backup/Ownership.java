@@ -43,8 +43,8 @@ final class Ownership {
   /**
    * Creates the ownership check.
    *
-   * @param consent the current owner that the operator has agreed to replace, as given in {@code
-   *     --replace-deployment}; empty without that option
+   * @param consent the value of {@code --replace-deployment}, or empty. It names the owner that
+   *     this deployment may replace
    */
   Ownership(Destination destination, BackupOwner own, String consent, Servers servers) {
     this.destination = destination;
@@ -54,8 +54,9 @@ final class Ownership {
   }
 
   /**
-   * Acquires exclusive write access and records the owner. Throws if this deployment may not write
-   * to the backup. In that case, the lease or lock is either never taken or held only briefly.
+   * Acquires exclusive write access, and records this deployment as the backup's owner. Throws if
+   * this deployment is not allowed to write to the backup. A rejected deployment holds the lease or
+   * lock only briefly, if at all.
    */
   void acquire(boolean mayStandBy, Consumer<String> report)
       throws IOException, InterruptedException {
@@ -110,8 +111,8 @@ final class Ownership {
   }
 
   private Claim takeOver(BackupOwner recorded) throws IOException {
-    // This call throws if our servers are unreachable. In that case, we must not take the backup
-    // away from its current writer.
+    // Check that our servers are reachable before we take the backup away from its current writer.
+    // The call throws if they are not.
     var _ = servers.lineage();
     return new Claim(
         own,

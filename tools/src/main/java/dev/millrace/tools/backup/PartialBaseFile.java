@@ -24,7 +24,10 @@ final class PartialBaseFile implements Closeable {
     this.directory = directory;
   }
 
-  /** Reopens the partial file of an earlier run, if any. The directory must be locked. */
+  /**
+   * Reopens the partial snapshot that an earlier run left, if any. The caller must hold the
+   * directory's lock.
+   */
   void restore() throws IOException {
     partial = PartialBase.findIn(FileSegmentStore.existing(directory));
   }
@@ -36,7 +39,7 @@ final class PartialBaseFile implements Closeable {
   /**
    * Receives the rest of a base snapshot, verifies the whole file, and moves it to {@code target}.
    *
-   * @param start the position from which the master sends
+   * @param start the position in the snapshot at which this transfer starts
    */
   void receive(NewBase.Dataset dataset, BasePart start, Path target) throws IOException {
     if (!start.isResumed()) {

@@ -51,7 +51,11 @@ final class PartialUpload {
   private final Consumer<BaseUpload> discard;
   private @Nullable Sink held;
 
-  /** Creates an instance with no upload. {@code discard} deletes the objects of a closed upload. */
+  /**
+   * Creates an instance that holds no upload yet.
+   *
+   * @param discard called with an abandoned upload after it is closed, to delete its objects
+   */
   PartialUpload(Consumer<BaseUpload> discard) {
     this.discard = discard;
   }
@@ -63,9 +67,9 @@ final class PartialUpload {
   /**
    * Receives the rest of a base snapshot, and verifies the whole snapshot.
    *
-   * @param start the position from which the master sends
-   * @param fresh creates a new upload
-   * @return the upload with all bytes written, which the caller must finish
+   * @param start the position in the snapshot at which this transfer starts
+   * @param fresh creates a new upload if the transfer starts from the beginning
+   * @return the upload. All bytes are written to it, but the caller must still finish it
    */
   BaseUpload receive(NewBase.Dataset dataset, BasePart start, Supplier<BaseUpload> fresh)
       throws IOException {

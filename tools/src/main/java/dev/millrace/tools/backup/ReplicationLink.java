@@ -30,7 +30,7 @@ final class ReplicationLink implements AutoCloseable {
   private static final int SILENCE_SECONDS_MAX = 60;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** The shortest {@code repl-timeout} that a master is expected to have. */
+  /** We assume that every master's {@code repl-timeout} is at least this long. */
   private static final long TIMEOUT_NANOS_MIN = TimeUnit.SECONDS.toNanos(3);
 
   private static final int LINE_BYTES_MAX = 4096;
@@ -66,9 +66,9 @@ final class ReplicationLink implements AutoCloseable {
   private @Nullable BasePart offered;
 
   /**
-   * Takes ownership of an authenticated connection.
+   * Creates a link on an authenticated connection, which the link then owns.
    *
-   * @param compress whether to offer zstd
+   * @param compress whether to ask the master for zstd compression
    */
   ReplicationLink(RespConnection connection, boolean compress, SyncMode mode) {
     this.mode = mode;
@@ -109,9 +109,9 @@ final class ReplicationLink implements AutoCloseable {
       configure("capa", "eof");
     }
     configure("capa", "psync2");
-    // Offer zstd only to Millrace. We recognize Millrace by REPLCONF sync-less, which no other
-    // server accepts. Valkey keeps its compressed frames open, and a frame's checksum comes at its
-    // end. So we could store corrupt data before the checksum reveals it.
+    // Ask for zstd only if the master is Millrace, the only server that accepts REPLCONF sync-less.
+    // With Valkey, we could store corrupt data before noticing: a zstd frame has its checksum at
+    // the end, and Valkey keeps its frames open.
     if (compress && configure("sync-less", "0")) {
       configure("capa", "zstd");
       configure("capa", "millrace");
@@ -170,8 +170,9 @@ final class ReplicationLink implements AutoCloseable {
       throw e;
     }
     BasePart start = BasePart.announcedBy(first, sync.offset(), offered);
-    // On an RDB-only link, send keepalives only if the transfer is resumable. A master that cannot
-    // resume closes the socket early, and a keepalive would then cause a TCP reset.
+    // If we asked only for the RDB, keepalives are safe only in a resumable transfer. A master that
+    // does not support resuming closes the socket early, and a keepalive would then cause a TCP
+    // reset.
     if (isDatasetOnly && start != null) {
       keepAlive();
     }

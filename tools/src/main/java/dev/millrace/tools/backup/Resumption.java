@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position from which a backup can resume with a partial resync. Normally this is the end of
- * the backup. If the backup has diverged from the master, it is the divergence point.
+ * The position from which a backup can resume with a partial resync. A backup normally resumes at
+ * its end. If it has diverged from the master, it resumes at the divergence point.
  *
  * @param id the replication ID to send in PSYNC
  * @param divergence the point at which a new backup history must start; null if the current history
@@ -43,8 +43,9 @@ record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergen
   }
 
   /**
-   * Returns the resume position in the target's newest backup history, or null if a full sync is
-   * needed.
+   * Returns the position from which the backup can resume, or null if a full sync is needed.
+   *
+   * @param branch the newest backup history in the target
    */
   static @Nullable Resumption of(
       BackupTarget target, Branch branch, ServerHistory history, Consumer<String> report) {

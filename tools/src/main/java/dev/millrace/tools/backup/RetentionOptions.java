@@ -52,8 +52,8 @@ final class RetentionOptions {
   }
 
   /**
-   * Whether to take a new base snapshot. One is due if the last snapshot is too old, or if the
-   * stream since then costs more to replay than a snapshot costs to load.
+   * Whether to take a new base snapshot. One is due if the last snapshot is too old. One is also
+   * due if the stream has grown so much that replaying it would cost more than loading a snapshot.
    */
   boolean isBaseDue(long baseBytes, long baseAgeMillis, long streamBytes) {
     long ageMax =

@@ -15,9 +15,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code millrace backup settle}: records that a shard which has left the cluster (a {@link
- * LostShard}) is no longer needed. A restore to a later time then omits that shard without an
- * error.
+ * {@code millrace backup settle}: records that the keys of a {@link LostShard}, a shard that left
+ * the cluster, are no longer needed. Restores to later times then skip that shard instead of
+ * failing.
  */
 @Command(
     name = "settle",
@@ -70,7 +70,7 @@ public final class SettleCommand implements Callable<Integer> {
       }
       long since =
           drained ? shard.goneSince() : Math.max(shard.goneSince(), System.currentTimeMillis());
-      // If the shard is already settled, keep the time that the earlier run recorded.
+      // If this shard was settled before, do not overwrite the recorded time.
       if (LostShard.isSettled(destination.stored(), shard, since)) {
         out.println(name + " is already settled");
       } else {

@@ -29,8 +29,9 @@ final class ShardBackup {
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * How many times {@link #refuseIfJustDemoted} rejects a demoted master before the backup follows
-   * it anyway. The attempts are one second apart.
+   * How many times {@link #refuseIfJustDemoted} rejects a master that has become a replica. The
+   * attempts are one second apart. After the last one, the backup replicates from that server
+   * anyway.
    */
   private static final int SUCCESSOR_ATTEMPTS = 5;
 
@@ -57,7 +58,7 @@ final class ShardBackup {
   /**
    * Returns how far the stored backup lags behind its master. May be called from any thread.
    *
-   * @param startMillis the time from which lag is measured while nothing is stored
+   * @param startMillis if the backup is still empty, the lag is the time since this moment
    */
   long lagMillis(long nowMillis, long startMillis) throws IOException {
     long complete = target.completeUntilMillis();
@@ -107,9 +108,9 @@ final class ShardBackup {
     if (before != null && before.base().equals(after.base())) {
       return after.position() > before.position();
     }
-    // The attempt started a new snapshot. That counts as progress if we had no partial snapshot
-    // before. It also counts if ours came from an earlier run, because the master may have deleted
-    // that snapshot since then.
+    // The master sent a new snapshot instead of resuming one. That counts as progress if we had
+    // nothing to resume. It also counts if our partial snapshot came from an earlier run, because
+    // the master may have deleted that snapshot since then.
     return after.isResumed() && (before == null || before.equals(ofEarlierRun));
   }
 
@@ -177,9 +178,12 @@ final class ShardBackup {
   }
 
   /**
-   * Throws for the first few attempts after the master has become a replica, so that the backup has
-   * time to find the new master. The demoted master receives the new master's first writes with a
-   * delay. If the backup read those writes from it, their timestamps would be too late.
+   * Throws if the master has just become a replica. It does so only for the first few connection
+   * attempts, which gives the backup time to find the new master.
+   *
+   * <p>The backup should not replicate from the old master, because that server receives the new
+   * master's first writes late. The backup would record those writes with timestamps that are too
+   * late.
    */
   private void refuseIfJustDemoted(RespConnection server) throws IOException {
     if (!server.info("replication").text("role").equals("slave")) {

@@ -22,7 +22,9 @@ final class SourceAge {
     this.report = report;
   }
 
-  /** Updates the data age from the source server's {@code INFO replication}. */
+  /**
+   * Reads from the server's {@code INFO replication} whether its data is stale, and how old it is.
+   */
   void note(InfoText info) throws IOException {
     boolean wasStale = staleMillis > 0;
     if (!info.text("master_data_stale").equals("1")) {
@@ -33,8 +35,8 @@ final class SourceAge {
       return;
     }
     long age = info.number("master_data_age_ms");
-    // A negative age means unknown. Report it as a huge age, so that alerts on the backup's lag
-    // still fire.
+    // The server reports a negative age if it does not know how old its data is. Use a huge age
+    // instead, so that alerts on the backup's lag still fire.
     staleMillis = age < 0 ? System.currentTimeMillis() : Math.max(1, age);
     if (!wasStale || System.nanoTime() - reportedNanos >= REPEAT_NANOS) {
       reportedNanos = System.nanoTime();
@@ -44,7 +46,7 @@ final class SourceAge {
     }
   }
 
-  /** The age of the source's data while it is stale; otherwise 0. */
+  /** Returns how old the server's data is if the server is a stale replica, and 0 otherwise. */
   long staleMillis() {
     return staleMillis;
   }

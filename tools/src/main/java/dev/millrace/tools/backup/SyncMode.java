@@ -22,8 +22,8 @@ final class SyncMode {
   }
 
   /**
-   * Switches back to diskless sync. Called when the master sent no RDB, perhaps because it cannot
-   * write a file.
+   * Switches back to diskless sync. Called when the master sent no RDB, which may mean that the
+   * master cannot write the RDB file to its disk.
    */
   void notBegun() {
     needsFile = false;

@@ -88,7 +88,7 @@ final class Topology {
     };
   }
 
-  /** Looks up the masters, and records a cluster's shards in the destination. */
+  /** Looks up the current masters. For a cluster, also updates the shard list in the backup. */
   void refresh() throws IOException {
     masters =
         askAny((contact, server) -> {

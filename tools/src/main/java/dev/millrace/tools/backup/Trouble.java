@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Reports a failure at once, and then once a minute while it stays the same. Thread-safe. */
+/**
+ * Limits repeated error messages. A new failure is reported immediately, and the same failure at
+ * most once a minute. Thread-safe.
+ */
 final class Trouble {
   private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -18,8 +21,8 @@ final class Trouble {
   }
 
   /**
-   * Describes a failure. Appends the root cause of an unexpected exception, which may be only a
-   * wrapper.
+   * Describes a failure. An unexpected exception may only wrap the real problem, so its root cause
+   * is appended.
    */
   static String describe(Throwable failure) {
     Throwable root = failure;

@@ -15,8 +15,8 @@ final class UnitFramer {
   private boolean ackRequested;
 
   /**
-   * Returns the position after the first command or transaction that ends in {@code [from, to)}, or
-   * -1 if none does.
+   * Scans the bytes in {@code [from, to)} for the end of a command or transaction. Returns the
+   * position just after the first one, or -1 if there is none.
    */
   int nextUnitEnd(byte[] bytes, int from, int to) throws IOException {
     MemorySegment received = MemorySegment.ofArray(bytes).asSlice(0, to);

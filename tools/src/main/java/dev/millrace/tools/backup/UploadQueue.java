@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UploadQueue {
   /**
-   * The minimum size counted for a queue entry. This makes the byte limit also cap the number of
-   * pending writes and open files.
+   * Every queued write counts as at least this many bytes. The queue's byte limit therefore also
+   * limits the number of pending writes and open files.
    */
   private static final long ENTRY_BYTES_MIN = 1 << 20;
 
@@ -51,7 +51,10 @@ final class UploadQueue {
     return entries.isEmpty();
   }
 
-  /** Runs writes on this thread until at most {@code bytesMax} are pending; throws if one fails. */
+  /**
+   * Runs queued writes on the calling thread until the queue holds at most {@code bytesMax} bytes.
+   * Throws if a write fails.
+   */
   void shrinkTo(long bytesMax) throws IOException {
     while (bytes.get() > bytesMax) {
       step(() -> false);
@@ -59,8 +62,8 @@ final class UploadQueue {
   }
 
   /**
-   * Runs the oldest pending write, or the background work if the queue is empty. Returns false if
-   * there was nothing to do.
+   * Runs the oldest pending write. If the queue is empty, runs one step of the given background
+   * work instead. Returns false if there was nothing to do.
    */
   boolean step(Chore chore) throws IOException {
     running.lock();

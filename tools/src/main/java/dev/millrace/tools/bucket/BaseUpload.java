@@ -27,9 +27,9 @@ public final class BaseUpload extends OutputStream {
   private long position;
 
   /**
-   * Starts an upload under the current writer's key prefix.
+   * Starts an upload. The object names begin with the name of the catalog's current writer.
    *
-   * @param number distinguishes this snapshot from the writer's other snapshots
+   * @param number a counter that gives each of that writer's snapshots a different name
    */
   public BaseUpload(Contents contents, int number, TimeMark taken, Consumer<String> report) {
     this.contents = contents;

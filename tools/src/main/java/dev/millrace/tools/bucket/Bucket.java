@@ -9,7 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects of one backup or shard. Names are relative to the prefix. Thread-safe.
+ * A view of the objects that belong to one backup, or to one shard of it. Object names are relative
+ * to the prefix. Thread-safe.
  *
  * @param prefix a shard's name followed by a slash, or empty for the whole backup
  * @param conditional whether {@link #replace} uses conditional writes; false with {@code

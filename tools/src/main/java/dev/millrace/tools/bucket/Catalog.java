@@ -52,8 +52,8 @@ public record Catalog(
   }
 
   /**
-   * Returns the ID for a new {@link StoredBranch}: the current time, raised above all existing IDs
-   * if necessary.
+   * Returns the ID for a new {@link StoredBranch}. The ID is normally the current time, but is
+   * always greater than the existing IDs.
    */
   public long nextIdentity(long nowMillis) {
     return Math.max(nowMillis, branches.isEmpty() ? 0 : branches.getLast().identity() + 1);
@@ -85,7 +85,8 @@ public record Catalog(
   }
 
   /**
-   * Returns a copy that drops the oldest base snapshot and the segments up to the next snapshot.
+   * Returns a copy without the oldest base snapshot, and without the segments between it and the
+   * next snapshot.
    */
   public Catalog withoutOldestBase(long nowMillis) {
     List<StoredBranch> all = new ArrayList<>(branches);
@@ -112,9 +113,10 @@ public record Catalog(
   }
 
   /**
-   * Returns a copy whose trash list no longer has the {@code emptied} entries, whose objects have
-   * been deleted. If a prefix was added to the trash again during the deletion, its entry has a new
-   * timestamp and is kept.
+   * Returns a copy that records the result of a {@link Sweeper} run.
+   *
+   * @param emptied the trash entries whose objects were deleted. They are removed from the trash
+   *     list. An entry that was added again during the run has a newer timestamp, and stays
    */
   Catalog afterSweep(Map<String, Long> emptied, String failure) {
     Map<String, Long> left = new TreeMap<>(trash);

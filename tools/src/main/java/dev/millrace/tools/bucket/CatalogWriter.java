@@ -57,9 +57,9 @@ public final class CatalogWriter {
   }
 
   /**
-   * Takes over the backup by writing a catalog that names this writer, with the next generation
-   * number. The previous writer can then no longer change the catalog. The new catalog also lists
-   * the incremental uploads that the previous writer left.
+   * Takes over the backup by writing a new catalog. That catalog names this writer and has the next
+   * generation number, so the previous writer can no longer change it. It also lists the previous
+   * writer's incremental uploads.
    *
    * @return the bucket's contents before the takeover
    */
@@ -94,8 +94,9 @@ public final class CatalogWriter {
   }
 
   /**
-   * Applies a catalog change that starts a new backup history or replication ID. The open segment
-   * must have no incremental uploads, because they would be lost.
+   * Applies a catalog change that starts a new backup history or replication ID. The caller must
+   * finish the open segment first, because this change would lose the segment's incremental
+   * uploads.
    */
   public void redirect(UnaryOperator<Catalog> change) throws IOException {
     Check.that(contents.tails().isEmpty(), "the tails would be lost");
@@ -106,8 +107,8 @@ public final class CatalogWriter {
     byte[] text = encode(next);
     String version = bucket.replace(Catalog.NAME, contents.version(), text);
     if (version == null) {
-      // The stored version is not the one we expected. An earlier attempt may have succeeded
-      // although its reply was lost. If we still own the catalog, retry with its current version.
+      // The catalog has changed. We may have changed it ourselves, in an earlier attempt whose
+      // reply was lost. If we still own the catalog, retry against its current version.
       version = bucket.replace(Catalog.NAME, requireOwned(), text);
     }
     if (version == null) {
@@ -139,8 +140,9 @@ public final class CatalogWriter {
   }
 
   /**
-   * Uploads the open segment's new bytes, up to offset {@code end}, as one tail object. {@code
-   * bytes} starts at the first byte not yet uploaded.
+   * Makes an incremental upload (a tail) of the open segment, up to the given offset.
+   *
+   * @param bytes the data, starting at the first byte that has not been uploaded yet
    */
   public void putTail(ByteSource bytes, long end, List<TimeMark> marks) throws IOException {
     Contents before = contents;
@@ -157,8 +159,9 @@ public final class CatalogWriter {
   }
 
   /**
-   * Uploads a finished segment, which replaces its incremental uploads. {@code bytes} starts at the
-   * segment's first byte.
+   * Uploads a finished segment as one file, which replaces the segment's incremental uploads.
+   *
+   * @param bytes the whole segment, from its first byte
    */
   public void putSegment(ByteSource bytes, long end, List<TimeMark> marks) throws IOException {
     Catalog before = contents.catalog();

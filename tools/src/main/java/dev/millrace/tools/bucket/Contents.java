@@ -13,13 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A point-in-time listing of one server's or shard's backup in a bucket. Thread-safe.
+ * A listing of the backup of one server or shard in a bucket, taken at one moment. Thread-safe.
  *
  * @param version the catalog's version; null if there is no catalog yet
- * @param tails the incremental uploads that follow the catalog's last segment, up to the first gap
- * @param missingTail a message that describes that gap; empty if there is no gap
+ * @param tails the incremental uploads that follow the catalog's last segment. If one is missing,
+ *     the list ends before it
+ * @param missingTail a message that names the missing upload; empty if none is missing
  * @param objects the size of each object, by name
- * @param unreadable the problems that the listing revealed, by object name
+ * @param unreadable for each object that is archived or empty, a description of the problem
  */
 public record Contents(
     Bucket bucket,
@@ -30,7 +31,10 @@ public record Contents(
     Map<String, Long> objects,
     Map<String, String> unreadable) {
 
-  /** Reads the catalog before listing, so that the listing includes every object in the catalog. */
+  /**
+   * Reads the catalog, and then lists the bucket. This order ensures that the listing includes
+   * every object that the catalog names.
+   */
   public static Contents read(Bucket bucket) throws IOException {
     ObjectStore.Content stored = bucket.find(Catalog.NAME);
     Map<String, Long> objects = new ConcurrentHashMap<>();
@@ -65,8 +69,8 @@ public record Contents(
         break;
       }
       if (part.isPresent()) {
-        // Stop at an incomplete tail. If it is the last one, report no error, because the writer
-        // may still be uploading its parts.
+        // A part of this incremental upload is missing, so stop here. For the last upload this is
+        // not an error, because the writer may still be sending its parts.
         missing = tail.equals(listed.getLast()) ? "" : part.get();
         break;
       }
@@ -82,7 +86,10 @@ public record Contents(
         unreadable);
   }
 
-  /** Fails if backup objects exist without a catalog, because a new catalog would orphan them. */
+  /**
+   * Called if the bucket has no catalog. Throws if it still holds other objects of a backup,
+   * because a new catalog would turn them into orphans.
+   */
   private static void requireNoBackup(Bucket bucket, Map<String, Long> objects) throws IOException {
     for (String name : objects.keySet()) {
       if (StoredFile.ObjectName.parse(name).isPresent()) {
@@ -114,14 +121,17 @@ public record Contents(
     return tails.isEmpty() ? catalog : catalog.withNewest(branch -> branch.withStream(tails));
   }
 
-  /** Describes a file's first missing object; empty if the file is complete. */
+  /**
+   * Returns an error message if one of the file's objects is missing, or an empty string if the
+   * file is complete.
+   */
   public String problemOf(StoredFile file) {
     return file.missingIn(objects).map(name -> bucket.addressOf(name) + " is missing").orElse("");
   }
 
   /**
-   * Returns the reason why the bucket listing suggests that a file is unreadable, such as an
-   * archive storage class. Returns an empty string if the listing shows no problem. A restore tries
+   * Returns a warning if the file is probably unreadable, for example because it is in an archive
+   * storage class. Returns an empty string if the bucket listing shows no problem. A restore tries
    * to read the file anyway, because it may have been retrieved from the archive.
    */
   public String obstacleTo(StoredFile file) {

@@ -57,8 +57,8 @@ public final class Downloads implements Closeable {
   /**
    * Creates the download cache, without touching the disk yet.
    *
-   * @param place the download directory in RESUMABLE mode; in other modes, the parent of a
-   *     temporary directory
+   * @param place where the files go. RESUMABLE mode uses this directory itself, and the other modes
+   *     create a temporary directory inside it
    */
   public Downloads(Mode mode, Path place, Consumer<String> report) {
     this.mode = mode;
@@ -91,8 +91,8 @@ public final class Downloads implements Closeable {
   }
 
   /**
-   * Downloads consecutive stored files into one local file and returns its path. Only the bytes
-   * between the two offsets are guaranteed to be present.
+   * Downloads consecutive stored files into one local file, and returns its path. Only the parts
+   * that overlap the offsets {@code [from, to)} are fetched, so the local file may have holes.
    */
   public Path fetch(Contents contents, String name, List<StoredFile> files, long from, long to)
       throws IOException {
@@ -116,8 +116,8 @@ public final class Downloads implements Closeable {
                 download(contents.bucket(), part, range);
               }
               if (mode == Mode.RESUMABLE) {
-                // A restore has to fsync its snapshot anyway. Fsync each part now, while other
-                // parts are still downloading.
+                // Fsync now, while other parts are still downloading. This saves time, because the
+                // restore has to fsync its snapshot in the end anyway.
                 copy.force(false);
               }
               done.add(part.name());
@@ -153,8 +153,8 @@ public final class Downloads implements Closeable {
     }
 
     /**
-     * Whether the local file already contains the part with the right checksum, because an earlier
-     * run downloaded it.
+     * Whether an earlier run has already downloaded this part. Verifies the local bytes against the
+     * part's checksum.
      */
     boolean holds(Contents contents, Part part) throws IOException {
       return part.position() + part.length() <= Math.min(length, copy.size() - position)

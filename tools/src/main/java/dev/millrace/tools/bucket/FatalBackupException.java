@@ -9,7 +9,7 @@ import java.io.IOException;
 public final class FatalBackupException extends IOException {
   private static final long serialVersionUID = 1;
 
-  /** The message must be understandable without further context. */
+  /** Creates the exception. Its message must make sense to a user who sees nothing else. */
   public FatalBackupException(String message) {
     super(message);
   }

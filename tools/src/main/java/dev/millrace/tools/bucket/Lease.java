@@ -29,9 +29,14 @@ public final class Lease {
   /** The result of an attempt to acquire the lease. */
   public enum Outcome {
     ACQUIRED,
-    /** The lease has not expired, but its holder may have crashed. */
+    /**
+     * Another process holds the lease, which has not expired. That process may have crashed,
+     * because this attempt saw no renewal.
+     */
     HELD,
-    /** Another process has written the lease since the previous attempt. */
+    /**
+     * Another process has written the lease since our previous attempt, so that process is alive.
+     */
     RENEWED
   }
 
@@ -43,7 +48,11 @@ public final class Lease {
   private long seenMillis;
   private long revision;
 
-  /** {@code holder} is a random token that identifies this process. */
+  /**
+   * Creates a handle for the lease, without acquiring it.
+   *
+   * @param holder a random token that identifies this process
+   */
   public Lease(Bucket bucket, String holder, Duration term, InstantSource clock) {
     this.bucket = bucket;
     this.holder = holder;
@@ -52,8 +61,8 @@ public final class Lease {
   }
 
   /**
-   * Acquires the lease if it is free or has expired. A lease also counts as expired, whatever its
-   * timestamp says, once this process has seen it unchanged for a whole lease duration.
+   * Acquires the lease if it is free or has expired. The holder's clock may be wrong, so the lease
+   * also expires once this process has seen no renewal for a whole lease duration.
    */
   public Outcome tryAcquire() throws IOException {
     ObjectStore.Content found = bucket.find(NAME);
@@ -84,8 +93,8 @@ public final class Lease {
     if (write(term)) {
       return;
     }
-    // The lease has changed, but we may have changed it ourselves in a renewal whose reply was
-    // lost. Read the lease to see who holds it.
+    // The write failed because the lease has changed. An earlier renewal of ours may have succeeded
+    // although its reply was lost, so read the lease to see who holds it.
     ObjectStore.Content found = bucket.find(NAME);
     Matcher other = parse(found);
     if (other.matches() && !other.group(1).equals(holder)) {

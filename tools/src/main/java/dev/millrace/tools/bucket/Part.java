@@ -30,7 +30,8 @@ import java.util.zip.CRC32C;
  */
 record Part(String name, long position, int length) {
   /**
-   * The maximum size of a part. Several parts fit in memory, so multipart uploads are unnecessary.
+   * The maximum size of a part. It is small enough to keep several parts in memory, so S3's
+   * multipart uploads are not needed.
    */
   static final int BYTES_MAX = 8 << 20;
 
@@ -89,7 +90,10 @@ record Part(String name, long position, int length) {
     return new Checksum(position, end, (int) crc.getValue());
   }
 
-  /** Downloads and verifies the part. The sink's data is valid only if this returns normally. */
+  /**
+   * Downloads the part into the sink, and verifies it. If this throws, the sink may have received
+   * corrupt data.
+   */
   void download(Bucket bucket, Sink sink) throws IOException {
     HeapGrowth.limit();
     String address = bucket.addressOf(name);
@@ -110,7 +114,7 @@ record Part(String name, long position, int length) {
     }
   }
 
-  /** Downloads only this part's index, usually in one request. */
+  /** Downloads the part's {@link BackupIndex} without its data. This usually takes one request. */
   BackupIndex index(Bucket bucket, long objectBytes) throws IOException {
     String address = bucket.addressOf(name);
     long endStart = Math.max(0, objectBytes - END_BYTES);
@@ -132,8 +136,8 @@ record Part(String name, long position, int length) {
   }
 
   /**
-   * Adds a hint to a not-found error: the running backup may have pruned the object. We read only
-   * objects that were in the bucket listing, so this one was deleted after we listed it.
+   * Adds a hint to a not-found error. The object existed when we listed the bucket, so a running
+   * backup process may have deleted it since then.
    */
   private static StoreException explained(StoreException failure) {
     return failure.kind() == StoreException.Kind.MISSING

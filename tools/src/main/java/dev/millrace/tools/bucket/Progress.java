@@ -16,7 +16,11 @@ public final class Progress {
     this.report = report;
   }
 
-  /** Adds to the byte count. If a report is due, {@code line} formats it from the total in MB. */
+  /**
+   * Counts transferred bytes, and reports the progress if a report is due.
+   *
+   * @param line builds the message from the total in MB
+   */
   public synchronized void add(long count, LongFunction<String> line) {
     reportedNanos = bytes == 0 ? System.nanoTime() : reportedNanos;
     bytes += count;

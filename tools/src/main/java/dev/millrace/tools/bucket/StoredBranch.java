@@ -39,7 +39,9 @@ public record StoredBranch(
     return Stream.concat(bases.stream(), stream.stream());
   }
 
-  /** Returns a copy that continues under this replication ID. */
+  /**
+   * Returns a copy in which the given replication ID takes effect at the current end of the stream.
+   */
   public StoredBranch withId(ReplicationId id) {
     NavigableMap<Long, ReplicationId> all = new TreeMap<>(ids);
     all.put(end(), id);
@@ -57,7 +59,10 @@ public record StoredBranch(
         identity, ownFrom, ids, bases, Stream.concat(stream.stream(), files.stream()).toList());
   }
 
-  /** Returns a copy that starts at the second-oldest base snapshot. */
+  /**
+   * Returns a copy without the oldest base snapshot, and without the stream between it and the next
+   * snapshot.
+   */
   public StoredBranch withoutOldestBase() {
     long start = bases.get(1).start();
     return new StoredBranch(

@@ -34,8 +34,8 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
   /** The fields encoded in a data object's name. */
   record ObjectName(String stem, long generation) {
     /**
-     * Parses a data object's name. Returns empty for any other name; the backup leaves such objects
-     * alone.
+     * Parses the name of an object that holds snapshot or stream data. Returns empty for any other
+     * name, which keeps the backup from deleting unrelated objects.
      */
     static Optional<ObjectName> parse(String name) {
       Matcher parts = OBJECT.matcher(name);
@@ -70,8 +70,8 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
   }
 
   /**
-   * Returns this file's index among the incremental uploads of its segment, or 0 for any other kind
-   * of file.
+   * If this file is an incremental upload, returns its sequence number within its segment.
+   * Otherwise returns 0.
    */
   public int tailIndex() {
     Matcher tail = TAIL.matcher(stem);

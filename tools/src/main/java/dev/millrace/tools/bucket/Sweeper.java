@@ -36,7 +36,11 @@ public final class Sweeper {
   private @Nullable Sweep sweep;
   private long notBeforeMillis;
 
-  /** Creates a sweeper that passes failed deletes to {@code report}. */
+  /**
+   * Creates a sweeper.
+   *
+   * @param report receives an error message when a deletion fails
+   */
   public Sweeper(
       CatalogWriter writer, Duration grace, InstantSource clock, Consumer<String> report) {
     this.writer = writer;
@@ -78,8 +82,11 @@ public final class Sweeper {
   }
 
   /**
-   * Ends the sweep and updates the catalog: removes the emptied entries from its trash list, and
-   * records any failure to delete. If the update fails, the next sweep repeats it.
+   * Ends the sweep, and records its result in the catalog. If that write fails, the next sweep
+   * makes up for it.
+   *
+   * @param emptied the trash entries whose objects were deleted
+   * @param failure why a deletion failed; empty if none did
    */
   private void finish(Map<String, Long> emptied, String failure, Duration pause)
       throws IOException {

@@ -38,8 +38,8 @@ public final class Transfers {
   }
 
   /**
-   * Runs all tasks, stopping at the first failure. A lone task runs on the calling thread, outside
-   * the parallelism limit.
+   * Runs all tasks, stopping at the first failure. If there is only one task, it runs on the
+   * calling thread and does not count toward the parallelism limit.
    */
   void runAll(List<Task> tasks) throws IOException {
     if (tasks.size() == 1) {

@@ -162,7 +162,7 @@ public final class CompareCommand implements Callable<Integer> {
     throw last;
   }
 
-  /** Returns the failure if a retry may help, and throws otherwise. */
+  /** Rethrows a failure that a retry cannot fix. Returns any other failure. */
   private static IOException requireRetryable(IOException failure, long offset) throws IOException {
     if (failure instanceof SocketTimeoutException) {
       throw new IOException(

@@ -36,7 +36,7 @@ final class StockComparison {
   }
 
   /**
-   * Takes both digests.
+   * Gets the digests of both servers at the same offset.
    *
    * @throws IOException if DEBUG is not allowed, or the offsets never match
    */

@@ -14,7 +14,10 @@ import java.util.concurrent.TimeUnit;
  * <p>Owned by: one thread.
  */
 final class Accounts implements AutoCloseable {
-  /** The WAIT timeout, after which a deposit counts as unacknowledged. */
+  /**
+   * The timeout for WAIT. If no replica confirms a deposit in this time, the deposit counts as
+   * unacknowledged.
+   */
   private static final String CONFIRM_MILLIS = "100";
 
   private static final int REPLY_MILLIS_MAX = 5_000;
@@ -77,7 +80,10 @@ final class Accounts implements AutoCloseable {
     }
   }
 
-  /** The next node to try. Any node can redirect to the owner. */
+  /**
+   * Returns the port of the next node to try. Any node will do, because it redirects us to the
+   * account's owner.
+   */
   private int after(int port) {
     for (int i = 0; i < ports.length; i++) {
       if (ports[i] == port) {

@@ -17,11 +17,12 @@ import java.util.regex.Pattern;
 import org.HdrHistogram.Histogram;
 
 /**
- * The steps of the replication demo. A stock replica syncs with a master, disconnects, and
- * reconnects after far more was written than the backlog holds.
+ * The steps of the replication demo. A stock replica syncs with a master, and then disconnects. The
+ * master takes far more writes than its backlog holds, and then the replica reconnects.
  *
- * <p>To simulate a network failure, the replica is paused with SIGSTOP while the master drops its
- * connection. When resumed, it notices the dead connection and requests a partial resync.
+ * <p>To simulate a network failure, the demo pauses the replica with SIGSTOP and makes the master
+ * drop the connection. When the replica resumes, it notices the dead connection and requests a
+ * partial resync.
  *
  * <p>Owned by: one thread.
  */
@@ -31,7 +32,10 @@ final class Demo {
   private static final int POLL_MILLIS = 25;
   private static final int REPLY_MILLIS_MAX = 120_000;
 
-  /** The INFO polling interval during latency measurements, including the baseline. */
+  /**
+   * How often INFO is polled while latency is measured. The baseline measurement polls at the same
+   * rate.
+   */
   private static final int WATCH_MILLIS = 200;
 
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
@@ -320,8 +324,9 @@ final class Demo {
   }
 
   /**
-   * Limits the write rate to half of the rate at which the master will send the missed writes. The
-   * replica then replays those writes faster than they were made, so its lag in seconds shrinks.
+   * Throttles the writes that the disconnected replica misses to half of the master's transfer
+   * rate. The replica will then replay them faster than they were written, so its lag in seconds
+   * shrinks.
    */
   private void pace(long writtenBytes, long beganNanos) throws InterruptedException {
     if (sizes.transferBytesPerSecond() > 0) {
@@ -397,7 +402,8 @@ final class Demo {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     long seen = leftAt;
     while (true) {
-      // Read the master's offset first: the replica has caught up once it reaches that value.
+      // Read the master's offset before the replica's. The replica has caught up if it has reached
+      // that offset, even if the master has moved on.
       InfoText master = toMaster.info("replication");
       long end = master.number("master_repl_offset");
       InfoText replica = toReplica.info("replication");

@@ -23,10 +23,10 @@ final class Depositor {
   private long deposits;
 
   /**
-   * Starts depositing.
+   * Starts a client that deposits into a range of accounts.
    *
-   * @param first the number of its first account
-   * @param count how many accounts it uses
+   * @param first the first account in the range
+   * @param count the number of accounts in the range
    */
   Depositor(Accounts accounts, int first, int count, SplittableRandom random) {
     this.accounts = accounts;

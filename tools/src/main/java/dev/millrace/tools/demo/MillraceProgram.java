@@ -8,8 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the command line of a Millrace child process from this process's JVM, flags and class
- * path, plus the launcher's server flags.
+ * Builds the command line that starts a Millrace server as a child process. The child uses the same
+ * JVM, JVM flags and class path as this process. It also gets the flags that the launcher script
+ * sets for servers.
  */
 final class MillraceProgram {
   private MillraceProgram() {}
@@ -35,7 +36,8 @@ final class MillraceProgram {
     }
     command.add("-cp");
     command.add(System.getProperty("java.class.path", ""));
-    // The flags in this file override the earlier ones, including the class path.
+    // This property names a file of JVM flags. They come last, so they override the flags and the
+    // class path above.
     String more = System.getProperty("millrace.server.flags", "");
     if (!more.isEmpty()) {
       command.add("@" + more);

@@ -9,8 +9,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one write at a time at a steady rate and measures the latency. A delayed write is timed
- * from its scheduled start, which avoids coordinated omission.
+ * Sends one write at a time at a steady rate, and measures the latency. If a slow reply delays the
+ * next write, that write is timed from its scheduled start. This avoids coordinated omission.
  *
  * <p>Owned by: its own thread; the creating thread calls {@link #recordInto} and {@link #close}.
  */
@@ -57,8 +57,8 @@ final class WriteLoad implements AutoCloseable {
         long began = System.nanoTime();
         if (began < due) {
           LockSupport.parkNanos(due - began);
-          // Measure from the actual wake-up. If this thread oversleeps, the delay is not the
-          // server's latency.
+          // Start timing when this thread wakes up, so that oversleeping does not count as server
+          // latency.
           began = System.nanoTime();
           if (began < due) {
             continue;

@@ -70,10 +70,10 @@ public record Address(String host, int port, boolean tls, String user, String pa
   }
 
   /**
-   * Returns the address of another server, with this address's credentials and TLS setting.
+   * Returns the address of another server, with the same credentials and TLS setting as this one.
    *
-   * @param hostAndPort as reported by a cluster node or a Sentinel; an empty host means this
-   *     address's host
+   * @param hostAndPort the address that a cluster node or a Sentinel reported. If its host is
+   *     empty, this server's host is used
    */
   public Address peer(String hostAndPort) throws IOException {
     Address other = parse(hostAndPort.startsWith(":") ? host + hostAndPort : hostAndPort);

@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options by which every tool connects to servers: user, password and TLS. */
+/**
+ * The command-line options for connecting to a server: user, password and TLS. All tools share
+ * them.
+ */
 public final class Login {
   private static final String PASSWORD_VARIABLE = "REDISCLI_AUTH";
 
@@ -117,8 +120,8 @@ public final class Login {
         server.ask("AUTH", secret);
       }
     } catch (ErrorReply e) {
-      // Do not fail yet. A server without a password, such as a typical Sentinel, also rejects
-      // AUTH. The PING below shows whether the server needs a password.
+      // AUTH failed, but the server may simply have no password, like a typical Sentinel. The PING
+      // below shows whether it needs one.
       refusal = e;
     }
     try {

@@ -146,10 +146,10 @@ public final class RespConnection implements AutoCloseable {
   }
 
   /**
-   * The next reply: a status, a number or a string, as text.
+   * Reads the next reply, which must be a status, a number or a string, and returns it as text.
    *
-   * @throws ErrorReply when it is an error
-   * @throws IOException when it is of another kind
+   * @throws ErrorReply if the server replied with an error
+   * @throws IOException if the reply has any other type
    */
   public String reply() throws IOException {
     Object value = value();

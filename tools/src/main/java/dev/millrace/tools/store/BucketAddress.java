@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * An address of the form {@code s3://bucket/prefix}.
  *
  * @param bucket the bucket's name
- * @param prefix empty, or ends with its only trailing slash
+ * @param prefix the key prefix. Unless it is empty, it ends with exactly one slash
  */
 public record BucketAddress(String bucket, String prefix) {
   private static final Pattern URL = Pattern.compile("(?s)\\s*([A-Za-z][A-Za-z0-9+]+):(/+)(.*)");
@@ -23,8 +23,8 @@ public record BucketAddress(String bucket, String prefix) {
    * the argument, because it may contain a secret.
    *
    * @return empty for a local path
-   * @throws IOException for a URL that is not a bucket address, which would otherwise create a
-   *     directory such as {@code https:}
+   * @throws IOException if the argument is a URL but not a bucket address. Treating it as a path
+   *     would create a directory such as {@code https:}
    */
   public static Optional<BucketAddress> parse(String text) throws IOException {
     Matcher url = URL.matcher(text);

@@ -33,8 +33,8 @@ public interface ObjectStore extends AutoCloseable {
   void delete(String name) throws StoreException;
 
   /**
-   * Switches to unquoted ETags in conditional requests, as Ceph RGW and DigitalOcean Spaces
-   * require.
+   * Makes later conditional requests send their ETags without quotes. Ceph RGW and DigitalOcean
+   * Spaces require this.
    *
    * @return false if the call had no effect
    */
@@ -49,10 +49,11 @@ public interface ObjectStore extends AutoCloseable {
   void close();
 
   /**
-   * What a read returned.
+   * The result of a read.
    *
-   * @param bytes the object, or the range of it
-   * @param version the whole object's version (ETag). Equal contents may have equal versions
+   * @param bytes the whole object, or the requested range
+   * @param version the version (ETag) of the whole object. Writing the same content again may
+   *     produce the same version
    */
   @SuppressWarnings("ArrayRecordComponent") // The array is too large to copy, and never compared.
   record Content(byte[] bytes, String version) {}
@@ -82,9 +83,9 @@ public interface ObjectStore extends AutoCloseable {
     record Absent() implements Condition {}
 
     /**
-     * The object must exist in this version ({@code If-Match}).
+     * The object must exist and have this version ({@code If-Match}).
      *
-     * @param version as a read or a write returned it
+     * @param version a version that an earlier read or write returned
      */
     record Version(String version) implements Condition {}
   }

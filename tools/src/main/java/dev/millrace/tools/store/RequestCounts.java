@@ -19,7 +19,7 @@ public final class RequestCounts {
   private final Map<Operation, Long> failed = new EnumMap<>(Operation.class);
   private long lastUploadMillis;
 
-  /** When a write last succeeded, in Unix time; 0 if none has. */
+  /** Returns the time of the last successful write in Unix milliseconds, or 0 if there was none. */
   public synchronized long lastUploadMillis() {
     return lastUploadMillis;
   }

@@ -179,8 +179,8 @@ public final class RetryingStore implements ObjectStore {
       try {
         return request.send();
       } catch (StoreException failure) {
-        // Restart the retry timeout if another large transfer has succeeded since our last failure.
-        // In that case the store is up, and is only throttling requests.
+        // If another large transfer has succeeded since our last failure, the store is up and is
+        // only throttling us. Restart the retry period, so that we keep trying.
         if (transfersSeen != bulkTransfers.get() && failures < FAILURES_MAX) {
           transfersSeen = bulkTransfers.get();
           firstFailureNanos = System.nanoTime();

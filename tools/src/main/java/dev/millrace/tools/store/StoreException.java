@@ -17,7 +17,8 @@ public final class StoreException extends IOException {
     /** The condition of a write did not hold. */
     CONDITION_FAILED,
     /**
-     * The call may succeed later. A write or a delete may have taken effect, or may still do so.
+     * A temporary failure, so a retry may succeed. The outcome of a write or delete is unknown: it
+     * may have taken effect already, or may take effect later.
      */
     UNAVAILABLE,
     /** The call fails until an operator acts: a wrong key, a missing bucket or permission. */
@@ -27,7 +28,7 @@ public final class StoreException extends IOException {
   private final Kind kind;
   private final boolean isReply;
 
-  /** The message must be understandable without further context. */
+  /** Creates the exception. Its message must make sense to a user who sees nothing else. */
   public StoreException(Kind kind, String message) {
     this(kind, message, false);
   }

@@ -12,7 +12,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The options by which every tool opens a bucket. The SDK is not loaded before {@link #open}. */
+/**
+ * The command-line options for opening a bucket, which all tools share. The AWS SDK is loaded only
+ * when {@link #open} is called.
+ */
 public final class StoreOptions {
   @Mixin private final S3Options s3 = new S3Options();
 

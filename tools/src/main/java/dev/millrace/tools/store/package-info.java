@@ -1,7 +1,7 @@
 /**
- * Object stores. {@link dev.millrace.tools.store.StoreOptions} opens one from an address such as
- * {@code s3://bucket/prefix}: a {@link dev.millrace.tools.store.RetryingStore} around the client in
- * {@code s3}.
+ * Access to object stores such as S3. {@link dev.millrace.tools.store.StoreOptions} opens a store
+ * from an address such as {@code s3://bucket/prefix}. The result is the client from the {@code s3}
+ * package, wrapped in a {@link dev.millrace.tools.store.RetryingStore}.
  */
 @NullMarked
 package dev.millrace.tools.store;

@@ -38,8 +38,9 @@ public final class Screen {
   /**
    * Updates the progress bar.
    *
-   * @param done in the same unit as {@code whole}
-   * @param text printed after the bar
+   * @param done the amount of work completed
+   * @param whole the total amount of work, in the same unit
+   * @param text the text to print after the bar
    */
   public void progress(long done, long whole, String text) {
     double share = whole <= 0 ? 1 : Math.clamp((double) done / whole, 0, 1);

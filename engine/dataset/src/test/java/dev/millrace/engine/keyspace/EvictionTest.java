@@ -49,7 +49,8 @@ class EvictionTest {
       fixture.set(i % 2, "k" + i, "v");
       fixture.clock.millis += 1000;
     }
-    // The average evicted key number would be 500 with random eviction, and 50 with exact LRU.
+    // The oldest keys have the lowest numbers. Exact LRU would evict keys with an average number of
+    // 50, and random eviction would give 500.
     assertThat(averageEvicted()).isLessThan(150);
     fixture.checkTables("after eviction");
   }

@@ -220,8 +220,8 @@ class ExpiryTest {
 
   @Test
   void shouldNotReturnExpiredKeysFromScanOrRandomKey() {
-    // Add one persistent key per expiring key. Otherwise the table would shrink, and the scan could
-    // return duplicates.
+    // Also add keys without a TTL, so that the hash table does not shrink when the others expire. A
+    // scan of a shrinking table could return duplicates.
     List<String> there = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       fixture.set(0, "gone" + i, "v", fixture.clock.millis);

@@ -80,7 +80,7 @@ final class KeyspaceFixture implements AutoCloseable {
     if (staged[place] != 0) {
       scratch.free(staged[place]);
     }
-    // Exactly as long as the text, so that checked memory catches a read past its end.
+    // Allocate exactly the text's length, so that the memory checker catches a read past its end.
     staged[place] = scratch.allocate(Math.max(1, bytes.length));
     stagedBytes[place] = bytes.length;
     Memory.put(staged[place], bytes, 0, bytes.length);

@@ -96,8 +96,8 @@ class KeyspaceExchangeTest {
     assertThat(served.keyspace.lazyFree().isIdle()).isTrue();
     incoming.memory.abandon();
     incoming.types.close();
-    // "served" now owns the memory that "incoming" allocated. Check that it can overwrite and free
-    // those entries although "incoming" is gone.
+    // The remaining keyspace now owns entries that the discarded one allocated. Check that it can
+    // overwrite and free them.
     for (int i = 0; i < 3000; i++) {
       served.set(i % 2, "new:" + i, "y".repeat(i % 300));
       served.set(3, "more:" + i, "z");

@@ -12,8 +12,8 @@ public final class RecordedValue implements ValueSink, ValueSource, AutoCloseabl
   boolean untrusted = true;
 
   /**
-   * The recorded RDB fields: a {@code Long} for a length, a byte array for a string or raw bytes,
-   * and an {@code Eight} for a 64-bit value.
+   * The recorded RDB fields. A length is stored as a {@code Long}. Strings and raw bytes are stored
+   * as byte arrays. A 64-bit value is wrapped in the record {@code Eight}.
    */
   public final List<Object> parts = new ArrayList<>();
 

@@ -28,8 +28,8 @@ class BlockMoverTest {
   }
 
   /**
-   * Allocates blocks, then frees all but a random subset. Writes each remaining block's list index
-   * into it.
+   * Fragments the memory: allocates many blocks, and then frees random ones until the given number
+   * remain. Each remaining block is tagged with its index in the list.
    */
   private void keep(int kept, int of) {
     for (int i = 0; i < of; i++) {

@@ -115,7 +115,8 @@ class LargeBlocksTest {
     }
     assertThat(places).doesNotHaveDuplicates();
     assertThat(mappings() - before).isLessThan(1200);
-    // Replacing most blocks adds few mappings, because new blocks fill the holes.
+    // Free and reallocate 90 % of the blocks. The number of memory mappings must stay low, because
+    // the new blocks reuse the freed space.
     for (int i = 0; i < places.length; i++) {
       if (random.nextInt(10) > 0) {
         regions.giveBack(places[i], Pages.PAGE_BYTES);
@@ -167,8 +168,8 @@ class LargeBlocksTest {
       long shrunk = blocks.reallocate(block, 40 * KIB);
       assertThat(Memory.rawLong(shrunk)).isEqualTo(i);
     }
-    // Two regions stay mapped: one holds the shrunken blocks, and an empty one for large blocks is
-    // cached for reuse.
+    // Two regions stay mapped. One holds the shrunken blocks. The other is empty, and is kept for
+    // future large blocks.
     assertThat(Pages.mappedBytes() - mappedBefore).isLessThanOrEqualTo(128 * MIB);
   }
 }

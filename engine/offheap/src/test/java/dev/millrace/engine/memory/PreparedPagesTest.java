@@ -8,7 +8,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that mappings prepared in the background are handed out on request and never leaked. */
+/**
+ * Tests the memory mappings that a background thread creates in advance. They must be handed out on
+ * request, and must never leak.
+ */
 class PreparedPagesTest {
   private static final long CHUNK = Pages.HUGE_PAGE_BYTES;
 

@@ -6,7 +6,9 @@ import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Tests that regions are reused and that the pool of idle regions is bounded. */
+/**
+ * Tests the pool of idle off-heap memory regions: it must reuse them, and its size must be bounded.
+ */
 class SpareRegionsTest {
   private static final long MIB = 1 << 20;
 

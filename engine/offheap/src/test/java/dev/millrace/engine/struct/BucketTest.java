@@ -7,8 +7,9 @@ import org.junit.jupiter.api.Test;
 
 class BucketTest {
   /**
-   * Test fingerprints, including boundary values. 0 is added last, to check that it does not match
-   * empty slots or overflow links, which also have fingerprint 0.
+   * The fingerprints (16 bits of a key's hash) to insert, including boundary values. Empty slots
+   * and overflow links also have fingerprint 0. So 0 comes last, and every lookup of it before then
+   * must find nothing.
    */
   private static final long[] FINGERPRINTS = {
     0xffff, 0x8000, 0x7fff, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 0

@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares the dict with a HashMap under random operations, interleaved with snapshot iterations,
- * scans, flushes and lazy frees. A snapshot iteration must return the contents from when it began.
- * A scan must return every key that was present throughout.
+ * Applies random operations to both the dict and a HashMap, and compares them. Snapshots, scans,
+ * flushes and lazy frees run in between. A snapshot must return what the dict held when the
+ * snapshot began. A scan must return every key that existed during the whole scan.
  */
 class DictModelTest {
   private static final int STEPS = 20_000;

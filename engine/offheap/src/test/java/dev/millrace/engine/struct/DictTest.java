@@ -323,8 +323,8 @@ class DictTest {
       }
       foundOfAbsent += Dict.touchEntryStored(state, fixture.hashOf(-key)) == 0 ? 0 : 1;
     }
-    // Prefetching compares only fingerprints and can pick the wrong entry, so allow less than 100
-    // %.
+    // Require only 80 % hits. Prefetching compares hash fingerprints instead of keys, so it can
+    // pick the wrong entry.
     assertThat(reached).isGreaterThan(asked * 8 / 10);
     assertThat(whileMoving).isGreaterThan(asked / 10);
     assertThat(foundOfAbsent).isLessThan(100);

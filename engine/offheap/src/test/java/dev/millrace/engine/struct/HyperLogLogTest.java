@@ -14,9 +14,9 @@ class HyperLogLogTest {
   private static final int SETS = 1_500;
 
   /**
-   * The limit for the measured error. It is close to the theoretical standard error, 1.04 /
-   * sqrt(16384) = 0.8125 %. From seed to seed, the measured error varies by 1 / sqrt(2 * SETS) =
-   * 1.8 % of its value. Another seed could exceed the limit, so the test uses a fixed one.
+   * The largest standard error that the test accepts. The theoretical value is 1.04 / sqrt(16384) =
+   * 0.8125 %, so there is no margin. The measured error varies between seeds by 1 / sqrt(2 * SETS),
+   * or 1.8 % of its value. The test therefore uses a fixed seed.
    */
   private static final double STANDARD_ERROR_MAX = 0.0081;
 

@@ -13,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks HyperLogLog merging against a reference value that is updated and counted one register at
- * a time.
+ * Tests merging HyperLogLogs. The expected result is a single HyperLogLog that receives every
+ * register update directly.
  */
 class RegisterUnionTest {
   @ParameterizedTest

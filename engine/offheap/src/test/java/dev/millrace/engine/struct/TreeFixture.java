@@ -5,9 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
-/** A B+tree for tests. Items are ordered by their sort prefix, then by an ID stored in the item. */
+/**
+ * A B+tree for tests. Items are ordered by a 64-bit sort key, called the prefix. Ties are broken by
+ * an ID stored in the item.
+ */
 final class TreeFixture implements AutoCloseable {
-  /** A search key that selects an item by ID among items with the same sort prefix. */
+  /**
+   * The ID to search for. The tree uses it to choose among items that have the same prefix (sort
+   * key).
+   */
   static final class Place implements Tree.Target {
     long wanted;
 
@@ -54,7 +60,8 @@ final class TreeFixture implements AutoCloseable {
   }
 
   /**
-   * Checks the invariants: order, separator slots, subtree counts, links, capacity and accounting.
+   * Checks the tree's invariants: the order of items, the separator keys, the subtree sizes, the
+   * links between leaves, the node capacities and the memory accounting.
    */
   void requireSound() {
     if (tree.root == 0) {

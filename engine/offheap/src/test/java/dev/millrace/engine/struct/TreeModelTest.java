@@ -53,7 +53,8 @@ class TreeModelTest {
       this.random = new SplittableRandom(seed);
       this.fixture = fixture;
       this.tree = fixture.tree;
-      // Depending on the seed, prefixes are all equal, often equal, or almost unique.
+      // The number of distinct prefixes (sort keys) depends on the seed, so that items tie always,
+      // often, or almost never.
       this.prefixes = seed % 3 == 0 ? 1 : seed % 3 == 1 ? 50 : 1L << 40;
     }
 

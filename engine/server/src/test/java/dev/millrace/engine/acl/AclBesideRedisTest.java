@@ -89,7 +89,8 @@ class AclBesideRedisTest {
 
   @Test
   void shouldAuthorizeCommandsAsRedisDoes() {
-    // Redis lists rules such as "-get" in arbitrary order, so compare only the ACL DRYRUN results.
+    // Compare the results of ACL DRYRUN instead of the rule lists, because Redis prints rules such
+    // as "-get" in arbitrary order.
     talk.play(
         """
         0 ACL|SETUSER|bob|on|nopass|~key*|%R~r*|%W~w*|&ch*|+@all|-@dangerous|-get

@@ -216,7 +216,10 @@ class AdminBesideRedisTest {
     }
   }
 
-  /** The subcommands that both servers have, sorted by name because Redis uses hash order. */
+  /**
+   * Returns the subcommands that both servers have. They are sorted by name, because Redis lists
+   * them in arbitrary order.
+   */
   private static List<?> subcommands(List<?> info, List<?> other) {
     Set<String> known = new TreeSet<>();
     Wire.list(other.get(9)).forEach(child -> known.add((String) Wire.list(child).get(0)));
@@ -258,7 +261,10 @@ class AdminBesideRedisTest {
     }
   }
 
-  /** Strips {@code deprecated_since}, which Millrace's argument declarations do not record. */
+  /**
+   * Removes the {@code deprecated_since} fields from a COMMAND DOCS reply, because Millrace does
+   * not report them for arguments.
+   */
   private static @Nullable Object current(@Nullable Object docs) {
     if (!(docs instanceof List<?> list)) {
       return docs;

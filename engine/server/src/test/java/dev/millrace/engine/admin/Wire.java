@@ -7,7 +7,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a RESP2 reply from its text: arrays as lists, all else as text, nulls as null. */
+/**
+ * Parses the text of a RESP2 reply. An array becomes a list, a null reply becomes null, and any
+ * other value becomes a string.
+ */
 final class Wire {
   private final String text;
   private int at;

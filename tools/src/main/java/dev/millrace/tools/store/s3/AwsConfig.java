@@ -15,10 +15,10 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 
 /**
- * Resolves each setting from the options, the {@code AWS_*} variables or the profile, in that
- * order. An empty string means unset.
+ * The AWS settings. Each is looked up first in the command-line options, then in the {@code AWS_*}
+ * environment variables, and then in the AWS profile. An empty string counts as not set.
  *
- * <p>Immutable; any thread.
+ * <p>Immutable and thread-safe.
  */
 final class AwsConfig {
   private final S3Options options;
@@ -119,7 +119,9 @@ final class AwsConfig {
     return files.build();
   }
 
-  /** Parses a URL without quoting it in an error, because it may contain a password. */
+  /**
+   * Parses an HTTP or HTTPS URL. Error messages omit the URL, because it may contain a password.
+   */
   static URI httpUrl(String text, String what) throws IOException {
     String problem = what + " must be a URL such as https://host:9000";
     URI url;

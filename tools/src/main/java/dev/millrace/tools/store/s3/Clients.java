@@ -42,8 +42,8 @@ final class Clients {
   static S3Client s3(AwsConfig config) throws IOException {
     Optional<URI> endpoint = config.endpoint("s3");
     Boolean pathStyle = config.options().pathStyle;
-    // Many stores reject the SDK's default checksums and chunked uploads, or store the chunks'
-    // headers as data.
+    // Turn off the SDK's default checksums and chunked uploads. Many S3-compatible stores reject
+    // them, or save the chunk headers as part of the object.
     return configure(S3Client.builder(), config, "s3", AnonymousCredentialsProvider.create())
         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)

@@ -34,8 +34,8 @@ import software.amazon.awssdk.services.sts.model.AssumeRoleWithWebIdentityReques
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
- * The one source of credentials that the configuration selects. There is no fallback to another
- * when it fails.
+ * Supplies AWS credentials. The configuration selects exactly one source for them. If that source
+ * fails, no other is tried.
  *
  * <p>Thread-safe.
  */
@@ -292,7 +292,8 @@ final class Credentials implements AutoCloseable {
   }
 
   /**
-   * Carries our own error message through the SDK. Unlike the SDK's messages, it is safe to print.
+   * Thrown when our own code, called by the SDK, cannot use a file. Its message is safe to print,
+   * whereas the SDK's messages may contain secrets.
    */
   private static final class UnusableFile extends UncheckedIOException {
     private static final long serialVersionUID = 1;

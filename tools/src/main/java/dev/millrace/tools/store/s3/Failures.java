@@ -21,7 +21,7 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 
 /**
- * Turns what the SDK throws into one line that names the cause and contains no secret.
+ * Converts the AWS SDK's exceptions to one-line messages that name the cause and contain no secret.
  *
  * @param endpoint the store's URL or name
  * @param region the region that requests are signed for
@@ -29,8 +29,9 @@ import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
  */
 record Failures(String endpoint, String region, String origin) {
   /**
-   * The clock skew above which a 403 is blamed on the clock. S3 tolerates 15 minutes; other stores
-   * tolerate less and report a bad signature.
+   * If a request fails with HTTP 403 and our clock is off by more than this, the error message
+   * blames the clock. S3 tolerates 15 minutes. Other stores tolerate less, and report the skew as a
+   * bad signature.
    */
   private static final Duration SKEW_MAX = Duration.ofMinutes(5);
 
@@ -73,8 +74,8 @@ record Failures(String endpoint, String region, String origin) {
   }
 
   /**
-   * Classifies an error reply. A missing object is recognized by {@code NoSuchKey}, not by 404,
-   * which any web server can return.
+   * Classifies an error reply. An object counts as missing only if the error code is {@code
+   * NoSuchKey}. HTTP 404 alone is not enough, because any web server can return it.
    */
   static Kind kindOf(AwsServiceException reply) {
     int status = reply.statusCode();

@@ -24,8 +24,8 @@ final class NoProxy {
   }
 
   /**
-   * Whether the host is an IP address within the entry's CIDR range. As in curl, host names are not
-   * resolved.
+   * Whether the host is an IP address within the CIDR range of a {@code NO_PROXY} entry. As in
+   * curl, host names are not resolved.
    */
   private static boolean isInRange(String entry, String host) {
     String[] parts = entry.split("/", 2);

@@ -196,8 +196,8 @@ public final class S3Store implements ObjectStore {
               prefix,
               "s3:ListBucket",
               signed -> client.listObjectsV2(request.overrideConfiguration(signed).build()));
-      // Reject a reply that is not a listing. The SDK would parse any XML, or an empty body, as an
-      // empty page.
+      // A real listing always has this field. Without the check, the SDK would treat unrelated XML
+      // or an empty body as an empty listing.
       if (page.isTruncated() == null) {
         throw unlikeS3(prefix, "no listing");
       }

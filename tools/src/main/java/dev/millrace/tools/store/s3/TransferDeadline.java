@@ -9,7 +9,8 @@ import java.time.Duration;
  */
 final class TransferDeadline {
   /**
-   * The size from which the adaptive timeout applies. Smaller objects use the configured timeout.
+   * Objects of at least this size get the adaptive timeout. Smaller objects use the configured
+   * timeout.
    */
   static final int LARGE_BYTES = 256 << 10;
 
@@ -34,7 +35,7 @@ final class TransferDeadline {
    * @param missed the timeout that the transfer exceeded
    */
   synchronized boolean extend(Duration missed) {
-    // Extend only once when several parallel transfers exceed the same timeout.
+    // Do nothing if a parallel transfer that also timed out has already extended the timeout.
     while (current().compareTo(missed) <= 0 && stretch < STRETCH_MAX) {
       stretch *= STEP;
     }
@@ -42,12 +43,12 @@ final class TransferDeadline {
   }
 
   /**
-   * Returns to the configured timeout if this transfer was fast enough. With the shorter timeout, a
-   * dead connection is noticed sooner.
+   * Resets the timeout to its configured value if this transfer was fast enough. A shorter timeout
+   * detects a dead connection sooner.
    */
   synchronized void completed(long bytes, Duration taken) {
-    // At this speed, the worst case must fit into the configured timeout. The worst case is four
-    // parallel transfers of 32 * LARGE_BYTES (8 MiB) each.
+    // Estimate how long the worst case would take at this speed: four parallel transfers of 8 MiB,
+    // or 128 * LARGE_BYTES in total. Reset the timeout if the configured value allows for that.
     if (taken.multipliedBy(128L * LARGE_BYTES).dividedBy(bytes).compareTo(configured) < 0) {
       stretch = 1;
     }

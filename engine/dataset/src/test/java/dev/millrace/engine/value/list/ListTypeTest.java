@@ -348,7 +348,8 @@ class ListTypeTest {
     try (ValueFixture fixture = new ValueFixture(1)) {
       long before = fixture.bytesInEntries();
       fill(fixture, "k", 10, "0123456789abcdef");
-      // Header, key, and 18 bytes per element, with no allocation outside the entry.
+      // The whole list must fit inside its keyspace entry: a header, the key, and 18 bytes per
+      // element.
       assertThat(fixture.bytesInEntries() - before).isBetween(180L, 240L);
       assertThat(Entry.isExternal(fixture.entry("k"))).isFalse();
       fill(fixture, "k", 200, "0123456789abcdef");

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares sorted sets in every encoding with Java maps, with concurrent snapshots. */
+/**
+ * Compares sorted sets with Java maps. Covers every encoding, and takes snapshots while the sets
+ * change.
+ */
 @SuppressWarnings("NullAway") // a null dereference would fail the test anyway
 class SortedSetTypeTest {
   private record Scored(String member, double score) {}
@@ -66,8 +69,8 @@ class SortedSetTypeTest {
       this.fixture = new ValueFixture(seed);
       this.type = fixture.types.sortedSets();
       this.cursor = type.cursor();
-      // Depending on the seed, the listpack encoding is used for large sets, only for small sets,
-      // or never.
+      // The seed decides which sets use the listpack encoding: even large ones, only small ones, or
+      // none.
       fixture.limits.zsetMaxListpackEntries = seed % 3 == 0 ? 5000 : seed % 3 == 1 ? 16 : 0;
     }
 

@@ -18,7 +18,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The digest of a Redis DUMP payload must match Redis's DEBUG DIGEST-VALUE. */
+/**
+ * Tests that Millrace computes the same value digests as Redis. Each value is fetched from Redis
+ * with DUMP, and our digest is compared with Redis's DEBUG DIGEST-VALUE.
+ */
 @Tag("server")
 class ValueDigestTest {
   private static final Map<String, Integer> TYPES =
