@@ -51,7 +51,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void l7_atMostTwoReservedSnapshotsSurviveRewrites() throws IOException {
+  void l7_atMostTwoExtraSnapshotsAreKeptForSyncingReplicas() throws IOException {
     long first = rewriteAndClaim();
     long second = rewriteAndClaim();
     rewriteAndClaim();
@@ -67,7 +67,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void aReservedSnapshotIsDeletedOnceLaterWritesExceedTheRetentionSize() throws IOException {
+  void aSnapshotKeptForAReplicaIsDeletedWhenTheRetentionSizeIsExceeded() throws IOException {
     long claimed = rewriteAndClaim();
     rewrite();
     rewrite();
@@ -127,7 +127,7 @@ class BaseClaimsTest {
   }
 
   @Test
-  void unreservedSnapshotsAreDeletedFirstOnAFullDisk() throws IOException {
+  void snapshotsThatNoReplicaNeedsAreDeletedFirstOnAFullDisk() throws IOException {
     long claimed = rewriteAndClaim();
     rewrite();
     long newest = rewrite();

@@ -23,7 +23,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void l3_aFailedFileCreationShouldNotBlockRetention() throws IOException {
+  void l3_shouldUnpinTheAofIfTheSnapshotFileCannotBeCreated() throws IOException {
     LogFixture fixture = LogFixture.fresh();
     fixture.store.observer =
         operation -> {
@@ -71,7 +71,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void anAofShouldNotBeRecoverableUntilTheReplicasOnlyMarkerIsDeleted() throws IOException {
+  void aTemporaryAofShouldBecomeRecoverableOnlyAfterItsMarkerFileIsDeleted() throws IOException {
     MemoryStore store = new MemoryStore();
     SegmentedLog log =
         LogStart.forReplicas(

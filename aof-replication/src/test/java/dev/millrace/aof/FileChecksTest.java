@@ -189,7 +189,7 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource(names = "DECAYED", mode = EnumSource.Mode.EXCLUDE)
-  void l8_externalChangesToAVerifiedFileShouldBeDetectedOnUse(Harm how) throws IOException {
+  void l8_shouldDetectThatAFileChangedAfterItWasVerified(Harm how) throws IOException {
     harm(fileOf(0), how);
     log.checks().checkFrom(0);
     assertThat(log.held().start()).isEqualTo(segment(1).range().start());
@@ -215,7 +215,7 @@ class FileChecksTest {
   }
 
   @Test
-  void shouldRecreateADeletedManifestAndEmptySegment() throws IOException {
+  void shouldRecreateTheManifestAndAnEmptySegmentIfTheyAreDeleted() throws IOException {
     fixture.writer.roll(0);
     long start = stream.end();
     store.delete(fileOf(5));

@@ -246,7 +246,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldKeepWritingSegmentsWhenLedgerWritesFailForLackOfSpace() throws IOException {
+  void shouldKeepWritingSegmentsWhenTheLedgerRunsOutOfDiskSpace() throws IOException {
     ledger.full = true;
     writeSegmentsAndBase();
     ReplicationHistory fork =
@@ -262,7 +262,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldWriteTheManifestFirstIfTheDiskWasFullAtStartup() throws IOException {
+  void shouldWriteTheManifestBeforeAnyDataAfterStartingOnAFullDisk() throws IOException {
     append(stream.next());
     stop();
     ring.close();
@@ -344,7 +344,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldFailIfUnsyncedDataCannotBeRewritten() {
+  void aFailedFsyncShouldBeFatalIfTheDataHasLeftTheBacklog() {
     log.configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.NO));
     long before = durable.get();
     store.syncFindsNoRoom = name -> name.startsWith("stream-");
@@ -370,7 +370,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldRecordHistoryChangesAndResyncDecisionsInTheLedger() {
+  void shouldRecordReplicationIdChangesAndResyncDecisions() {
     ReplicationHistory fork =
         log.history().fork(ReplicationId.random(new SplittableRandom(1)), stream.end());
     control(StreamEvent.Kind.REPLICATION_ID, fork);

@@ -161,7 +161,7 @@ class LedgerLossTest {
   }
 
   @Test
-  void shouldNotFailWhenTheLedgerCannotBeWritten() throws IOException {
+  void aFailedLedgerWriteShouldBeRetriedInsteadOfThrowing() throws IOException {
     FileSegmentStore store = new FileSegmentStore(parent.resolve("log"));
     try (Ledger ledger = ChronicleLedger.in(Environment.SYSTEM, store).open(false)) {
       ledger.append(new LedgerRecord.Started(0, 0));

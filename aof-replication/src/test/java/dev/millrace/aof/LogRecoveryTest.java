@@ -102,7 +102,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_anOldIdShouldNotCoverNewWritesAfterLedgerRecordsAreLost() throws IOException {
+  void l5_aReplicationIdShouldEndAtShutdownEvenIfLaterLedgerRecordsAreLost() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -116,7 +116,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_anOldIdShouldNotCoverNewWritesAfterATornWrite() throws IOException {
+  void l5_aReplicationIdShouldEndAtShutdownEvenIfALaterWriteIsTorn() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -151,7 +151,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_anOldIdShouldStayValidAcrossSeveralCrashesWithoutWrites() throws IOException {
+  void l5_aReplicationIdShouldSurviveRepeatedCrashesOfAnIdleServer() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     ReplicationHistory before = fixture.log.history();
     MemoryLedger ledger = fixture.ledger.reopened();
@@ -243,7 +243,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldLoadTheRemainingAofWhenItsFsyncedTailIsLost() throws IOException {
+  void shouldLoadATruncatedAofEvenIfTheLostDataWasFsynced() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     String last = fixture.lastSegment();
@@ -395,7 +395,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void shouldRemoveLeftoverTemporaryFilesAndUnlistedBases() throws IOException {
+  void shouldDeleteOrphanedSnapshotsAndTemporaryFiles() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     MemoryStore store = fixture.store.copy();
     store.put("temp_" + MANIFEST, new byte[10]);

@@ -81,7 +81,7 @@ class LostSectorTest {
   }
 
   @Test
-  void shouldIgnoreAChecksumWhoseCommandWasNeverWritten() throws IOException {
+  void shouldIgnoreAChecksumThatIsNotFollowedByItsCommand() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(ZEROS_SET)));
     fixture.write(stream.add(TestStream.select(0)));

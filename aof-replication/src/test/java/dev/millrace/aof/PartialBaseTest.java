@@ -67,7 +67,7 @@ class PartialBaseTest {
   }
 
   @Test
-  void theFileIsDeletedBeforeTheDiskFillsUp() throws IOException {
+  void aPartialSnapshotIsDeletedWhenDiskSpaceRunsLow() throws IOException {
     store.setCapacity(3 << 20);
     PartialBase partial = PartialBase.createIn(store, base);
 

@@ -46,7 +46,7 @@ class PowerCutTest {
   }
 
   @Test
-  void startupShouldRewriteDataAfterAFailedFsync() throws IOException {
+  void startupShouldPersistDataThatAFailedFsyncLeftInThePageCache() throws IOException {
     TestStream units = new TestStream(1);
     LogFixture fixture = LogFixture.fresh();
     fixture.write(units.add(TestStream.select(0)));

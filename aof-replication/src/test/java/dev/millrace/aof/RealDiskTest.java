@@ -82,7 +82,7 @@ class RealDiskTest {
   }
 
   @Test
-  void shouldReadItsLedgerBackAfterACleanStop() throws IOException {
+  void ledgerRecordsShouldSurviveACleanRestart() throws IOException {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
@@ -111,7 +111,7 @@ class RealDiskTest {
   }
 
   @Test
-  void theLedgerShouldStayReadableDuringRestarts() throws Exception {
+  void toolsShouldBeAbleToReadTheLedgerWhileTheServerRestarts() throws Exception {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);

@@ -108,7 +108,7 @@ class RetentionTest {
   }
 
   @Test
-  void shouldKeepAnOldSnapshotWithinTheRetentionSize() throws IOException {
+  void shouldKeepAnOldSnapshotAsLongAsItFitsInTheRetentionSize() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture =
         new LogFixture(
@@ -172,7 +172,7 @@ class RetentionTest {
   }
 
   @Test
-  void l3_segmentsThatTheServerItselfPinnedShouldBeKeptOnAFullDisk() throws IOException {
+  void l3_segmentsPinnedForInternalUseShouldBeKeptEvenOnAFullDisk() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     Pin own = Check.present(fixture.log.pin(0), "held");
@@ -208,7 +208,7 @@ class RetentionTest {
   }
 
   @Test
-  void retentionSizeShouldCountOnlyBytesWrittenSinceAReplicaDisconnected() throws IOException {
+  void onlyWritesAfterAReplicaDisconnectsShouldCountTowardTheRetentionSize() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogOptions.DEFAULTS.withRetention(50, Long.MAX_VALUE));
     fixture.log.claim(List.of(Claim.connectedAt(1)));

@@ -291,7 +291,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void l5_compressedSegmentsOfAnotherHistoryAreRemoved() throws IOException {
+  void l5_startupDeletesCompressedSegmentsFromBeforeAFullSync() throws IOException {
     compressedHistory(SMALL);
     // Simulate a full sync by an older release, which does not delete the old compressed segments.
     // The new AOF starts exactly where they end, so they appear to belong to it.
@@ -304,7 +304,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void compressedSegmentsSurviveLedgerLossAndTheNextRestart() throws IOException {
+  void compressedSegmentsStayReadableAfterALostLedgerIsRebuilt() throws IOException {
     compressedHistory(SMALL);
     MemoryStore disk = store.copy();
     MemoryLedger rebuilt = new MemoryLedger(List.of());
@@ -383,7 +383,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void aRollbackWithoutSpaceToDecompressChangesNothing() throws IOException {
+  void aRollbackFailsCleanlyIfTheDiskIsTooFullToDecompressSegments() throws IOException {
     compressedHistory(LARGE);
     store.setCapacity(store.used() + (1 << 20) + LARGE / 2);
     ForkPoint fork = new ForkPoint(log.history().id(), log.bases().getLast().offset());

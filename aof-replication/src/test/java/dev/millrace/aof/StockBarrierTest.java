@@ -36,7 +36,7 @@ class StockBarrierTest {
   }
 
   @Test
-  void shouldStopRedisFromLoadingIncompatibleDataUntilTheNextSnapshot() throws IOException {
+  void anAofShouldStayMarkedAsIncompatibleWithRedisUntilTheNextSnapshot() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long misread = fixture.log.openSegmentStart();
     fixture.log.stockBarrier().misreadAt(misread);

@@ -35,7 +35,7 @@ class BacklogLawsTest {
   }
 
   @Test
-  void l2_advancingAHoldRejectsUnpublishedOrEarlierOffsets() {
+  void l2_aHoldCannotMoveBackwardsOrPastThePublishedOffset() {
     try (Backlog backlog = new Backlog(100, 0, BLOCK, BLOCK);
         Hold hold = backlog.hold(100)) {
       BacklogTest.fill(backlog, 50);

@@ -39,7 +39,7 @@ class ForkPointTest {
   }
 
   @Test
-  void aReplicaAheadOfTheNewMasterShouldDivergeAtFailover() {
+  void aReplicaThatIsAheadShouldDivergeAtTheFailoverOffset() {
     ReplicationHistory ahead = ReplicationHistory.ofMaster(A);
     assertThat(ForkPoint.of(ahead, 130, own(B, new Earlier(A, 120)), 500))
         .isEqualTo(new ForkPoint(A, 120));

@@ -66,7 +66,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void l7_idsWithoutWritesShouldBeEvictedFirst() {
+  void l7_aFullHistoryShouldFirstDropReplicationIdsThatHadNoWrites() {
     SplittableRandom random = new SplittableRandom(1);
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 10).fork(C, 20);
     for (int start = 0; start < 2 * ReplicationHistory.EARLIER_MAX; start++) {
@@ -83,7 +83,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void aHistoryShouldBeEmptyOnlyIfItNeverHadAWriteOrAMaster() {
+  void aHistoryShouldBeEmptyUntilTheServerWritesOrFollowsAMaster() {
     ReplicationHistory own = ReplicationHistory.startingWith(A);
     assertThat(own.isNothing(0)).isTrue();
     assertThat(own.isNothing(1)).isFalse();
@@ -106,7 +106,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldAdoptAnEarlierIdAnnouncedByTheMaster() {
+  void shouldSwitchBackToAnOldReplicationIdIfTheMasterUsesIt() {
     ReplicationHistory own = ReplicationHistory.startingWith(A).fork(B, 10);
     assertThat(own.adopt(A, 10))
         .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(B, 10)), false));

@@ -72,7 +72,7 @@ class DirectoryLockTest {
   }
 
   @Test
-  void shouldProceedWithoutALockIfLockingIsNotPossible() throws IOException {
+  void shouldSkipLockingIfTheLockFileCannotBeCreated() throws IOException {
     // A missing directory makes locking fail, as a read-only directory or a file system without
     // locks would.
     Path nowhere = data.resolve("missing").resolve("log");

@@ -39,7 +39,7 @@ class LedgerGenerationTest {
   }
 
   @Test
-  void aLedgerThatWasOnlyPreallocatedShouldBeReadAsEmpty() throws IOException {
+  void aZeroFilledLedgerFileShouldBeReadAsEmpty() throws IOException {
     Files.write(directory.resolve("metadata.cq4t"), new byte[128 << 10]);
     List<LedgerRecord> read = new ArrayList<>();
     LedgerGeneration.read(directory, read::add);

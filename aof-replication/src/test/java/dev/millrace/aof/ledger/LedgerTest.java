@@ -194,7 +194,7 @@ class LedgerTest {
   }
 
   @Test
-  void shouldYieldTheSameStateAfterCompactionOrDuplicateReplay() {
+  void compactingOrRepeatingRecordsShouldNotChangeTheLedgerState() {
     for (long seed = 0; seed < 300; seed++) {
       List<LedgerRecord> records = randomRecords(seed, 80);
       List<LedgerRecord> digest = LedgerDigest.of(records);

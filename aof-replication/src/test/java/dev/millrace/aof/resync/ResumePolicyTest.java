@@ -67,7 +67,7 @@ class ResumePolicyTest {
   }
 
   @Test
-  void aNewSnapshotIsSentIfResumingCostsMuchMore() {
+  void aNewSnapshotIsSentIfTooMuchWasWrittenSinceTheInterruptedOne() {
     end = 400 + 3 * GB / 2;
     assertThat(decide(BASE).rule()).isEqualTo(ResyncDecision.Rule.BASE_RESUMED);
     end++;

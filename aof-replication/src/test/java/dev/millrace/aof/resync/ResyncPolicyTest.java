@@ -86,7 +86,7 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void l5_aForeignOrDivergedHistoryIsNeverContinued() {
+  void l5_aReplicaWithAnUnknownOrDivergedHistoryGetsAFullSync() {
     expect(decide(null, 900), Outcome.FULL, Rule.FIRST_SYNC, "");
     expect(decide(FOREIGN, 900), Outcome.FULL, Rule.UNKNOWN_HISTORY, "");
     expect(decide(FORMER, 501), Outcome.FULL, Rule.DIVERGED, "");

@@ -60,7 +60,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldRequireTheByteAndPercentThresholds() {
+  void shouldStartOnlyIfBothFragmentationThresholdsAreReached() {
     assertThat(ON.startsAt(MB, 10 * MB)).isTrue();
     assertThat(ON.startsAt(MB - 1, MB)).isFalse();
     assertThat(ON.startsAt(MB, 11 * MB)).isFalse();
@@ -124,7 +124,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void keysWrittenOnAReplicaShouldExpireAfterDefrag() {
+  void defragShouldPreserveTheExpiryOfKeysWrittenOnAReplica() {
     fixture.keyspace.expiryMode(ExpiryMode.HIDE);
     fill();
     deleteNineTenths();

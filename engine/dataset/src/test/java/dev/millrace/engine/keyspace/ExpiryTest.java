@@ -65,7 +65,7 @@ class ExpiryTest {
   }
 
   @Test
-  void overwritingOrDeletingAnExpiredKeyShouldReportItsExpiry() {
+  void overwritingOrDeletingAnExpiredKeyShouldFireAnExpiredEvent() {
     fixture.set(0, "replaced", "old", fixture.clock.millis);
     fixture.set(0, "deleted", "old", fixture.clock.millis);
     fixture.set(0, "kept", "old", fixture.clock.millis);
@@ -98,7 +98,7 @@ class ExpiryTest {
   }
 
   @Test
-  void keepttlOnAReplicaShouldDropAnExpiredTtl() {
+  void setWithKeepttlOnAReplicaShouldDiscardATtlThatHasPassed() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     fixture.keyspace.expiryMode(ExpiryMode.HIDE);

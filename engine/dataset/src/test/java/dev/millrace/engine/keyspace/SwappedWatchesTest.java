@@ -30,7 +30,7 @@ class SwappedWatchesTest {
   }
 
   @Test
-  void shouldAbortOnSwapWhenTheKeyIsInEitherDatabase() {
+  void swapdbShouldAbortExecIfTheWatchedKeyExistsInEitherDatabase() {
     Watcher here = new Watcher();
     Watcher there = new Watcher();
     fixture.set(0, "here", "v");
@@ -48,7 +48,7 @@ class SwappedWatchesTest {
   }
 
   @Test
-  void swappingInAnExpiredKeyShouldNotAbortExec() {
+  void swapdbShouldNotAbortExecIfTheWatchedKeyHadAlreadyExpired() {
     fixture.set(1, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     watch(watcher, 0, "k");

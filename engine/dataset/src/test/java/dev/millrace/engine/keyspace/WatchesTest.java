@@ -95,7 +95,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldNotAbortWhenAnAlreadyExpiredKeyIsDeleted() {
+  void deletingAKeyThatExpiredBeforeWatchShouldNotAbortExec() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     watch(watcher, 0, "k");
@@ -124,7 +124,7 @@ class WatchesTest {
   }
 
   @Test
-  void shouldNotAbortOnFlushOfAnAlreadyExpiredKey() {
+  void flushingAKeyThatExpiredBeforeWatchShouldNotAbortExec() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     watch(watcher, 0, "k");

@@ -99,7 +99,7 @@ class BlockMoverTest {
   }
 
   @Test
-  void shouldDisableHugePagesForAChunkWithReleasedSlabs() throws IOException {
+  void shouldDisableHugePagesForAPartlyReleasedMemoryMapping() throws IOException {
     Assumptions.assumeTrue(Files.exists(Path.of("/sys/kernel/mm/transparent_hugepage")));
     keep(1, 4_000);
     assertThat(flagsOfMapping(blocks.getFirst())).contains(" nh");

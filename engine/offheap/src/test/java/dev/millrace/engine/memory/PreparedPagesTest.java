@@ -38,7 +38,7 @@ class PreparedPagesTest {
   }
 
   @Test
-  void shouldMapSynchronouslyIfNoMatchingMappingIsReady() {
+  void shouldMapMemoryOnDemandIfTheRequestedSizeIsNotPrepared() {
     pages.prepare(200 * CHUNK);
     long early = pages.take(200 * CHUNK);
     pages.prepare(CHUNK);

@@ -196,7 +196,7 @@ class DictTest {
   }
 
   @Test
-  void aRunningSnapshotShouldSurviveAFlush() {
+  void aSnapshotShouldReturnAllItsKeysEvenIfTheDictIsClearedMidway() {
     fill(0, 3000);
     Map<Long, Long> emitted = new HashMap<>();
     Walk walk = dict.startWalk(e -> emitted.put(DictFixture.key(e), DictFixture.value(e)));

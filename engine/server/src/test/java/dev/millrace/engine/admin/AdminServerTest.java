@@ -100,7 +100,7 @@ class AdminServerTest {
   }
 
   @Test
-  void aTransactionWithFileIoShouldReplyInOrder() {
+  void repliesShouldStayInOrderWhenATransactionAccessesFiles() {
     one.sendRaw(
         """
         SET k 1

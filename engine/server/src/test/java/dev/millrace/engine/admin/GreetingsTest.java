@@ -16,7 +16,7 @@ class GreetingsTest {
   @TempDir Path directory;
 
   @Test
-  void shouldKeepTheNameAndVersionOfAClientLibrary() {
+  void clientSetinfoShouldStoreTheLibraryNameAndVersion() {
     try (AdminFixture admin = new AdminFixture()) {
       CommandRunner.Session client = admin.both.runner().client();
       assertThat(client.wire("CLIENT", "INFO")).endsWith(" resp=2 lib-name= lib-ver=\n\r\n");
