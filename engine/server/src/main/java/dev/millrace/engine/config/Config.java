@@ -89,7 +89,7 @@ public final class Config {
       network.port.value(SENTINEL_PORT);
     }
     if (mode == Mode.SENTINEL) {
-      // A Sentinel must be reachable by all of its peers and clients.
+      // Turn protected mode off, because other Sentinels and clients must be able to connect.
       network.protectedMode.value(false);
     }
     all = Collections.unmodifiableList(declare.all());
@@ -331,8 +331,9 @@ public final class Config {
       try {
         applier.apply();
       } catch (ConfigException refusedOldValue) {
-        // CONFIG SET has failed, and now the old value cannot be applied either. It worked a moment
-        // ago, so the cause is outside the server. Keep the old value and log a warning.
+        // We are undoing a failed CONFIG SET, and cannot apply the old value either. That value
+        // worked a moment ago, so the cause is outside the server. Keep the old value and log a
+        // warning.
         org.slf4j.LoggerFactory.getLogger(Config.class)
             .warn("Cannot restore the previous value of a setting: {}", refusedOldValue.text());
       }

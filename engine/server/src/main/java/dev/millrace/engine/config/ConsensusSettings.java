@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Directives for consensus mode, in which voter processes run Raft to elect one of the data nodes
- * as the leader. They configure both the voters and the data nodes.
+ * The directives for consensus mode, used by both voters and data nodes. In this mode, voter
+ * processes run Raft to elect one of the data nodes as the leader.
  */
 public final class ConsensusSettings {
   private static final int TIMEOUT_MIN = 100;
@@ -29,8 +29,8 @@ public final class ConsensusSettings {
   public final BooleanDirective staleReads;
 
   /**
-   * Enables reads from followers. With it, a data node serves linearizable reads while it is a
-   * follower, and a voter tells clients about the followers.
+   * Enables reads from followers. On a data node, this setting allows linearizable reads while the
+   * node is a follower. On a voter, it makes the voter tell clients about the followers.
    */
   public final BooleanDirective followerReads;
 
@@ -81,7 +81,7 @@ public final class ConsensusSettings {
     cluster.replicaNoFailover.markImmutable();
     cluster.allowReplicaMigration.value(false);
     cluster.allowReplicaMigration.markImmutable();
-    // CONFIG REWRITE must not write these values, which the operator has not chosen.
+    // Keep these two values out of CONFIG REWRITE, because the operator did not choose them.
     cluster.replicaNoFailover.markWithoutMeaning();
     cluster.allowReplicaMigration.markWithoutMeaning();
     replication.replicaof.value(ReplicaOf.AWAITED);

@@ -143,7 +143,10 @@ public abstract class Directive {
     parse(arguments);
   }
 
-  /** Called when loading of the file and command line starts and ends. */
+  /**
+   * Called with true before the configuration file and command line are read, and with false
+   * afterwards.
+   */
   void loading(boolean on) {}
 
   abstract void parse(List<String> arguments) throws ConfigException;
@@ -196,9 +199,9 @@ public abstract class Directive {
   }
 
   /**
-   * A configuration file line for CONFIG REWRITE.
+   * A line that CONFIG REWRITE writes in place of the directive's existing line.
    *
-   * @param force whether to append the line if the file has no line to replace
+   * @param force whether to append the line if there is no existing line
    */
   record FileLine(String text, boolean force) {}
 }

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The classes of keyspace notifications, as the letters of {@code notify-keyspace-events}. */
+/**
+ * The flags of {@code notify-keyspace-events}, which select the keyspace notifications to publish.
+ * Each letter in the directive has a bit mask in this class.
+ */
 public final class KeyspaceEvents {
   /** Flag K: publish the event name on the key's channel. */
   public static final int KEYSPACE = 1;
@@ -27,7 +30,10 @@ public final class KeyspaceEvents {
   public static final int OVERWRITTEN = 1 << 15;
   public static final int TYPE_CHANGED = 1 << 16;
 
-  /** Accepted for compatibility with Redis 8.8 configuration files. Millrace has no array type. */
+  /**
+   * Flag a: events on arrays. Millrace has no array type, but accepts the flag so that Redis 8.8
+   * configuration files load.
+   */
   private static final int ARRAY = 1 << 17;
 
   /** Flag S: publish the event name and the changed hash fields on the key's channel. */
@@ -116,7 +122,7 @@ public final class KeyspaceEvents {
       if ((value & ALL) == ALL) {
         letters.append('A');
         // 'A' does not include the event classes 'o' and 'c', so list them separately. Redis omits
-        // them here, and therefore loses them in CONFIG REWRITE.
+        // both whenever it prints 'A', so its CONFIG REWRITE loses them.
         append(letters, value, OVERWRITTEN, 'o');
         append(letters, value, TYPE_CHANGED, 'c');
       } else {

@@ -11,7 +11,10 @@ public enum Mode {
   /** Monitors data servers and has no dataset. */
   SENTINEL("sentinel"),
 
-  /** Takes part in leader elections, and reports the leader to clients like a Sentinel. */
+  /**
+   * Takes part in leader elections. Clients can ask it for the leader, as they would ask a
+   * Sentinel.
+   */
   VOTER("sentinel");
 
   private final String word;

@@ -65,9 +65,9 @@ public final class PersistenceSettings {
   public final NumberDirective aofSegmentSize;
 
   /**
-   * Millrace only: how many bytes of old AOF segments to keep for replicas, after a restart no
-   * longer needs them. 0 keeps none. With {@link NumberDirective#AUTO}, the amount depends on the
-   * size of the base snapshot.
+   * Millrace only: how many bytes of old AOF segments to keep for replicas. A segment is old once
+   * it is no longer needed for a restart. 0 keeps none. With {@link NumberDirective#AUTO}, the
+   * amount depends on the size of the base snapshot.
    */
   public final NumberDirective aofRetentionSize;
 
@@ -86,7 +86,10 @@ public final class PersistenceSettings {
   /** Millrace only: read rate of the background AOF scrub in bytes per second; 0 disables it. */
   public final NumberDirective aofScrubRate;
 
-  /** Millrace only: whether to compress the segments that a restart does not need. */
+  /**
+   * Millrace only: whether to compress the AOF segments that are older than the newest base
+   * snapshot. They are not needed for a restart.
+   */
   public final BooleanDirective aofCompression;
 
   /** Millrace only: compression rate limit in uncompressed bytes per second; 0 for no limit. */

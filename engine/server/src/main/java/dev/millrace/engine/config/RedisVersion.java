@@ -3,8 +3,9 @@ package dev.millrace.engine.config;
 /**
  * The values of {@code redis-version}: the Redis release that the server reports to clients.
  *
- * <p>There are two behaviours. With 7.0 every reply is that of Redis 7.0.15. With any later value
- * the server has all later commands and reply formats, and only the reported number differs.
+ * <p>With 7.0, the server replies exactly like Redis 7.0.15. Any later value enables all the newer
+ * commands and reply formats. The later values differ from each other only in the version number
+ * that is reported.
  */
 public enum RedisVersion implements ChoiceDirective.Worded {
   V7_0(7, 0, 15),

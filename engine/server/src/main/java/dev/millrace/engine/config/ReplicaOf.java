@@ -4,11 +4,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The master this server replicates ({@code replicaof}); the empty host means it is a master
- * itself.
+ * The address of this server's master ({@code replicaof}).
  *
- * @param host name or address, or empty
- * @param port 0 without a host
+ * @param host a host name or address; empty if this server is itself a master
+ * @param port the master's port; 0 if the host is empty
  */
 public record ReplicaOf(String host, int port) {
   /** No master. */

@@ -47,8 +47,8 @@ public final class ReplicationSettings {
   public final NumberDirective replicaMaxStaleness;
 
   /**
-   * Millrace only: before a full sync from a master that shares no replication ID with it, a
-   * replica saves its old dataset to a file. This is the number of such files to keep.
+   * Millrace only: how many backup files of replaced datasets to keep. A replica saves such a file
+   * before a full sync, if it has no replication ID in common with the master.
    */
   public final NumberDirective replKeepReplacedDatasets;
 

@@ -52,7 +52,10 @@ public final class ValueDirective<T> extends Directive {
     this.value = object;
   }
 
-  /** During loading, repeated lines accumulate. Afterwards, a new value replaces the old one. */
+  /**
+   * Sets whether the configuration is being loaded. During loading, each line of this directive may
+   * add to the value from earlier lines. Afterwards, a new value replaces the old one.
+   */
   @Override
   void loading(boolean on) {
     loading = on;

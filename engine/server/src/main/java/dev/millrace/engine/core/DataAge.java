@@ -25,8 +25,8 @@ public final class DataAge {
   public static final long UNKNOWN = -1;
 
   /**
-   * An age that means "arbitrarily old". A replica that reconnects with data of unknown age reports
-   * it until the replica has caught up.
+   * An age that means "arbitrarily old". If a replica reconnects and does not know the age of its
+   * data, it reports this value until it has caught up.
    */
   public static final long UNBOUNDED = Long.MAX_VALUE / 4;
 
@@ -48,15 +48,16 @@ public final class DataAge {
   private enum Sampling {
     WORKING,
     /**
-     * No usable samples arrive. The old samples are dropped once the replica has reached their
-     * offsets. Otherwise the computed age would grow forever, even on a replica that is caught up.
+     * The replica is getting no usable samples. Once it has reached the offsets of its old samples,
+     * it drops them, and the age becomes unknown. If it kept them, the age would grow forever, even
+     * though the replica may be caught up.
      */
     FAILING
   }
 
   /**
-   * The replica is caught up once it reaches {@code awaitedOffset}. This enum says when the replica
-   * learned that offset from the master.
+   * How the replica learned {@code awaitedOffset}, the master offset that it must reach to be
+   * caught up.
    */
   private enum Wait {
     /**
@@ -65,8 +66,8 @@ public final class DataAge {
      */
     RETURN,
     /**
-     * The replica learned {@code awaitedOffset} from a regular sample, and had kept up until then.
-     * Its lag is counted from the time of that sample, {@code awaitedNanos}.
+     * The replica was caught up, and then learned {@code awaitedOffset} from a periodic sample. Its
+     * lag is counted from the time of that sample, {@code awaitedNanos}.
      */
     SAMPLE
   }
@@ -104,9 +105,10 @@ public final class DataAge {
     applied = appliedOffset;
     ReplicationId current = history.nameOfStream(receivedOffset);
     if (!current.equals(id)) {
-      // The replication ID has changed, so drop the samples at or after the divergence point. Even
-      // a sample exactly at that point could make the data look too recent: a partitioned old
-      // master keeps reporting that offset while the new master accepts writes.
+      // The replication ID has changed, so drop the samples from the divergence point on. A sample
+      // exactly at that point must go too. It may come from a partitioned old master, which stayed
+      // at that offset while the new master accepted writes. Our data would then look more recent
+      // than it is.
       times.forgetFrom(id == null ? 0 : history.validUpTo(id));
       id = current;
       mastersEnd = 0;
@@ -139,8 +141,8 @@ public final class DataAge {
   }
 
   /**
-   * Records a sample taken while the master link is up. Ignores the sample and returns false if it
-   * has a different replication ID.
+   * Records a sample taken while the master link is up. If the sample's replication ID differs from
+   * ours, ignores the sample and returns false.
    */
   public boolean sampled(Sample sample) {
     ofNextHistory = null;
@@ -229,15 +231,17 @@ public final class DataAge {
   }
 
   /**
-   * Returns the replication lag: an upper bound on the time since this replica last had all writes
-   * of its master. Received writes count even if they are not applied yet. If the samples give no
-   * such bound, returns how long the replica is known to have been behind.
+   * Returns the replication lag: the time since this replica last had all of its master's writes. A
+   * write counts as soon as it is received, even if it is not applied yet.
+   *
+   * <p>The result is normally an upper bound. If the samples give no upper bound, the result is how
+   * long the replica is known to have been behind.
    */
   public long lagMillis() {
     long bound = millisAt(received);
     if (bound == UNKNOWN && ofNextHistory != null) {
-      // A full sync is about to replace the dataset, and no sample gives the age of the old one.
-      // Treat it as arbitrarily old.
+      // A full sync is about to replace the current dataset, and no sample tells us how old that
+      // dataset is. Treat it as arbitrarily old.
       return UNBOUNDED;
     }
     if (bound != UNKNOWN || received >= awaitedOffset) {
@@ -267,9 +271,9 @@ public final class DataAge {
   }
 
   /**
-   * Returns the samples to save for a restart, or null if there are none. The dataset may come back
-   * at the applied, the fsynced or the received offset, so this picks a sample for each of them,
-   * plus the newest sample.
+   * Returns the samples to save for a restart, or null if there are none. After a restart, the
+   * dataset may be at any of three offsets: applied, fsynced or received. The result therefore
+   * holds a sample for each of them, plus the newest sample.
    */
   public @Nullable Saved toSave(long durableOffset) {
     List<Mark> marks =

@@ -19,8 +19,8 @@ import dev.millrace.engine.command.transaction.TransactionCommands;
 import dev.millrace.engine.config.Config;
 
 /**
- * The commands that depend only on a dataset, and can therefore run on either the live dataset or a
- * replayed one.
+ * The commands that need only a dataset, and no other server state. They can run on the live
+ * dataset, or on a separate one that is rebuilt by replaying the AOF.
  */
 public final class DataCommands {
   private DataCommands() {}

@@ -67,8 +67,8 @@ public final class Dataset implements AutoCloseable {
   public final Client internal;
 
   /**
-   * The client that the server uses to run its own commands and read their replies. It is separate
-   * from {@link #internal}, so that it works while that client is replaying the AOF.
+   * The client that the server uses to run its own commands and read their replies. The {@link
+   * #internal} client cannot do this job, because it may be busy replaying the AOF.
    */
   public final Client asking;
 

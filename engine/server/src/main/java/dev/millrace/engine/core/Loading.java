@@ -15,7 +15,7 @@ public final class Loading {
     NONE,
     /** Clients get {@code -LOADING}. */
     BLOCKING,
-    /** Clients get {@code -LOADING} while a full sync is loaded alongside an empty dataset. */
+    /** A full sync is loading, and the old dataset is empty. Clients get {@code -LOADING}. */
     FIRST_SYNC,
     /**
      * All commands keep running on the current dataset while a rollback loads an earlier version in
@@ -28,9 +28,10 @@ public final class Loading {
 
   /**
    * Whether a load is large enough that clients should notice it, for example by a LOADING error.
-   * Redis first replies to clients after loading {@code loading-process-events-interval-bytes}, so
-   * they never notice a smaller load. To match that, Millrace keeps serving the old dataset during
-   * a smaller load.
+   * Millrace keeps serving the old dataset during a smaller load.
+   *
+   * <p>The threshold is {@code loading-process-events-interval-bytes}. Redis answers no clients
+   * until it has loaded that many bytes, so its clients never notice a smaller load either.
    */
   public static boolean isSeen(Config config, long bytes) {
     return bytes > config.persistence.loadingProcessEventsIntervalBytes.value();
@@ -80,8 +81,8 @@ public final class Loading {
   }
 
   /**
-   * Whether this server must not be promoted to master during the current load. That is the case if
-   * it has no dataset yet, or if a rollback is about to discard some of its writes.
+   * Whether the current load prevents a promotion to master. True if the server has no dataset yet,
+   * or if a rollback is about to discard some of its writes.
    */
   public boolean preventsPromotion() {
     return isUnderWay() && !isAsync();
@@ -95,9 +96,10 @@ public final class Loading {
     return kind != Kind.NONE;
   }
 
-  /** Memory used by the keys loaded so far, in addition to the live dataset. */
+  /** The memory used by the keys loaded so far. The live dataset is not included. */
   public long memoryBytes() {
-    // The thread of a cancelled load may still report progress once.
+    // Ignore the field after a load has ended. If the load was cancelled, its thread may still
+    // update the field one more time.
     return isUnderWay() ? memoryBytes : 0;
   }
 

@@ -44,9 +44,9 @@ public final class PausedExpiry {
   }
 
   /**
-   * Suspends or resumes expiry, depending on whether clients are paused now. This is needed after
-   * loading a dataset, for example, because a pause that starts during the load leaves expiry
-   * unchanged.
+   * Suspends or resumes expiry, depending on whether clients are paused now. Call this after
+   * loading a dataset, for example: if a pause started during the load, expiry has not been
+   * suspended yet.
    */
   public void look() {
     paused(core.clients().pauses().isPaused(core.dataset().clock.getAsLong()));

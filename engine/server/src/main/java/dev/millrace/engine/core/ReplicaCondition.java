@@ -5,9 +5,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether the dataset matches the replication stream, and therefore whether it may be
- * served, saved or promoted (law L5). The state outlives the master link, because reconnecting or
- * switching masters does not restore a missing write.
+ * Tracks whether a replica's dataset matches the replication stream (law L5). The answer decides
+ * whether the replica may serve reads, save a snapshot or be promoted. The state is kept when the
+ * master link closes, because reconnecting or switching masters does not restore a missing write.
  *
  * <p>Owned by: executor thread. Any thread may call {@link #isStuck}, but may see a stale value.
  */
@@ -15,8 +15,8 @@ public final class ReplicaCondition {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCondition.class);
 
   /**
-   * Stores on disk why this replica must not be promoted, so that the replica still knows after a
-   * restart. Each instance holds at most one reason.
+   * Stores one reason why this replica must not be promoted. The reason is kept on disk, so that it
+   * survives a restart.
    */
   public interface Memory {
     /**
@@ -40,8 +40,8 @@ public final class ReplicaCondition {
     /** The dataset matches the replication stream at the current offset. */
     AT_OFFSET,
     /**
-     * The dataset is not what the replication stream would produce at any offset. For example, it
-     * was flushed for a full sync that then failed to load.
+     * The dataset does not correspond to any replication offset. For example, it was flushed to
+     * make room for a full sync, and the full sync then failed.
      */
     DIVERGED,
     /** The dataset has diverged and contains a partially applied transaction. */
@@ -70,8 +70,8 @@ public final class ReplicaCondition {
   }
 
   /**
-   * Sets where the "stuck" and "lost a write" states are persisted. Call before replication first
-   * starts.
+   * Sets where to persist the states {@link #isStuck} and {@link #lacksWrite()}. Call before
+   * replication first starts.
    */
   public void rememberIn(Memory stuck, Memory lostWrite) {
     stuckMemory = stuck;
@@ -114,7 +114,10 @@ public final class ReplicaCondition {
     return match != Match.AT_OFFSET;
   }
 
-  /** Whether the dataset lacks the keys written before replication started. */
+  /**
+   * Whether the full sync was skipped ({@code repl-sync-less}), so that the dataset lacks the
+   * master's earlier keys.
+   */
   public boolean lacksKeys() {
     return origin == Origin.NO_KEYS;
   }
@@ -135,8 +138,8 @@ public final class ReplicaCondition {
   }
 
   /**
-   * Number of replicated commands that have failed since {@code repl-sync-less} skipped the full
-   * sync.
+   * The number of replicated commands that failed while the dataset was incomplete; see {@link
+   * #lacksKeys}.
    */
   public long failedForMissingKeys() {
     return failedForMissingKeys;
@@ -172,8 +175,8 @@ public final class ReplicaCondition {
   }
 
   /**
-   * Called when a master is configured. Restores the "stuck" and "lost a write" states that were
-   * saved before the restart.
+   * Called when a master is configured. If the replica was stuck or had lost a write before its
+   * restart, restores that state from disk.
    */
   public void following() {
     String lost = lostWriteMemory == null ? null : lostWriteMemory.recall();

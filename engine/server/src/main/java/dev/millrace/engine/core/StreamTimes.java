@@ -3,10 +3,11 @@ package dev.millrace.engine.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps replication offsets to times on the monotonic clock. It holds a bounded number of (offset,
- * time) entries (law L7), yet can cover any period. When it is full, it drops one entry, chosen so
- * that recent entries stay close together and old ones lie far apart. An age computed from the
- * entries is then off by a few percent.
+ * Maps replication offsets to times on the monotonic clock.
+ *
+ * <p>The number of (offset, time) entries is bounded (law L7), but they can cover any period. When
+ * the table is full, one entry is dropped so that the gaps between entries grow with their age. An
+ * age computed from the entries is therefore off by only a few percent.
  *
  * <p>Owned by: executor thread.
  */
@@ -64,8 +65,8 @@ public final class StreamTimes {
   }
 
   /**
-   * Returns an upper bound on the time since the replication offset was last at {@code offset}; -1
-   * if unknown.
+   * Returns an upper bound on how long ago the replication stream grew beyond {@code offset}; -1 if
+   * unknown.
    */
   public long nanosAtMost(long offset, long nowNanos) {
     int next = marks.countUpToOffset(offset);

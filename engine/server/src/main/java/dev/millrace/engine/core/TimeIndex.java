@@ -1,9 +1,9 @@
 package dev.millrace.engine.core;
 
 /**
- * A fixed-size ring buffer (law L7) of marks. A mark is a pair of a replication offset and a time;
- * both ascend from mark to mark. The caller chooses the clock, and which marks to drop when the
- * buffer is full. No operation allocates.
+ * A fixed-size ring buffer (law L7) of (replication offset, time) pairs, called marks. The marks
+ * are sorted by both offset and time. The caller decides which clock to use, and which marks to
+ * drop when the buffer is full. No operation allocates.
  *
  * <p>Owned by: one thread.
  */

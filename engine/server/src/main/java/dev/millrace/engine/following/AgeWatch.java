@@ -84,8 +84,8 @@ final class AgeWatch implements Periodic, AutoCloseable {
   }
 
   /**
-   * Records the master offset sampled during a link's handshake, unless that link has been
-   * replaced.
+   * Records the offset that the master reported during the handshake. Does nothing if the given
+   * link is no longer the current master link.
    */
   void connecting(MasterLink from, DataAge.Sample sample) {
     if (link.is(from)) {

@@ -66,9 +66,9 @@ final class ApplyLimitFile implements AutoCloseable {
   }
 
   /**
-   * Keeps the file in step with the current limit, which CONFIG SET or a promotion may have
-   * changed. Also retries a failed write. This method never saves a first limit, so a limit that
-   * was set only in the configuration stays out of the file.
+   * Updates the saved limit if CONFIG SET or a promotion has changed it, and retries a failed
+   * write. Only a limit that is already saved is updated. So a limit that was set only in the
+   * configuration never gets into the file.
    */
   void follow(ApplyLimit current) {
     if (hasLimit() && !limit.equals(current)) {

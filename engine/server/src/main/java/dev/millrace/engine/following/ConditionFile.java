@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records on disk that this replica lacks writes, because replication is stuck or a replicated
- * write has failed. Without the file, the replica would forget that when it restarts. If its master
- * were down, a failover could then promote it.
+ * Records on disk that this replica lacks writes, either because replication is stuck or because a
+ * replicated write has failed. Without the file, a restarted replica would look healthy. If the
+ * master were down at that time, a failover could promote the replica.
  *
  * <p>The file is next to the AOF directory, and has one line: an offset, a space and the reason.
  *
@@ -83,8 +83,8 @@ final class ConditionFile implements ReplicaCondition.Memory, AutoCloseable {
     Found before = found;
     found = null;
     if (kind == Kind.STUCK && before != null && streamOffset.getAsLong() > before.offset()) {
-      // The file is outdated. A stuck replica cannot advance its offset, so this server must have
-      // been a master since the file was written.
+      // Our offset is past the one in the file, so the file is outdated. A stuck replica cannot
+      // advance, so this server has evidently been a master since the file was written.
       forget();
       return null;
     }

@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the RDB of a full sync that cannot be resumed. The RDB is written as the base snapshot of
- * a new AOF, which then replaces the current AOF. Without an AOF, an anonymous temporary file
- * buffers the RDB. A partial RDB is deleted when the connection closes.
+ * Stores the RDB of a non-resumable full sync. The RDB is written as the base snapshot of a new
+ * AOF, which then replaces the current AOF. If the server has no AOF, an unlinked temporary file
+ * buffers the RDB instead. An incomplete RDB is deleted when the connection closes.
  *
  * <p>Owned by: the master link thread.
  */

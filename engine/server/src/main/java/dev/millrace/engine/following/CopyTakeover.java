@@ -116,11 +116,11 @@ final class CopyTakeover {
   }
 
   /**
-   * Empties the live dataset to make room for the one about to be loaded. If that load fails, the
-   * server stays empty.
+   * Empties the live dataset, to free memory for loading a new one. If that load fails, the server
+   * stays empty.
    *
-   * @param nothing an empty dataset to swap with the live one; afterwards it holds the old keys,
-   *     for the caller to free
+   * @param nothing an empty dataset, which is swapped with the live one. Afterwards it holds the
+   *     old keys, and the caller must free them
    */
   boolean empty(MasterLink from, IncomingDataset nothing, long bytes) {
     if (!beginLoading(from, Loading.Kind.BLOCKING, bytes)) {
@@ -139,10 +139,10 @@ final class CopyTakeover {
   }
 
   /**
-   * Called once the new dataset is loaded. Quiesces the replication stream so that the AOF can be
-   * replaced.
+   * Prepares for replacing the AOF, once the new dataset is loaded. Applies the queued commands,
+   * disconnects our replicas and cancels any running snapshot.
    *
-   * @param known the AOF that is expected to still be current, or null if there was none
+   * @param known the AOF that the caller expects to replace, or null if it expects none
    * @return the reason why the switch is not possible, or null
    */
   @Nullable String beginSwitch(
@@ -176,9 +176,11 @@ final class CopyTakeover {
   }
 
   /**
-   * Marks the dataset as diverged, because its AOF is about to be replaced. {@link #switchTo}
-   * removes the mark when it installs the new dataset. The mark matters if the switch is
-   * interrupted: a promotion then starts a new AOF, and a change of master forces a full sync.
+   * Marks the dataset as diverged, because its AOF is about to be replaced. Normally {@link
+   * #switchTo} soon installs the new dataset and removes the mark.
+   *
+   * <p>If the switch is interrupted, the mark stays. The server then starts a new AOF if it is
+   * promoted, and asks for a full sync if it gets another master.
    *
    * @return false if the link is no longer current
    */
@@ -190,7 +192,10 @@ final class CopyTakeover {
     return ours;
   }
 
-  /** Whether the old AOF still matches the dataset after a cancelled switch. */
+  /**
+   * Whether the server may keep using the old AOF after a dataset switch was cancelled. True if
+   * that AOF still matches the dataset.
+   */
   boolean mayFormerContinue() {
     return !condition.isDiverged();
   }

@@ -6,14 +6,15 @@ import dev.millrace.engine.keyspace.EvictionPolicy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The inputs that decide how a full sync is loaded, captured when the master announces it.
+ * The server state that decides how a full sync is loaded. It is captured when the master announces
+ * the sync.
  *
  * @param mode {@code repl-diskless-load}
- * @param keys current number of keys
- * @param usedBytes memory used by those keys
- * @param policy the eviction policy, which determines how entries track access
+ * @param keys the current number of keys
+ * @param usedBytes the memory used by those keys
+ * @param policy the eviction policy, which determines how key accesses are tracked
  * @param sameHistory whether the live dataset is an earlier state of the incoming one
- * @param log the AOF that receives the new base, or null
+ * @param log the AOF in which the RDB will be stored as a base snapshot, or null
  */
 record CopyTerms(
     DisklessLoad mode,
@@ -22,7 +23,10 @@ record CopyTerms(
     EvictionPolicy policy,
     boolean sameHistory,
     @Nullable SegmentedLog log) {
-  /** Estimated bytes of memory per RDB byte, assuming small, compressed keys. */
+  /**
+   * A loaded dataset is estimated to be this many times larger than its RDB. The estimate assumes
+   * small keys and a compressed RDB.
+   */
   private static final long MEMORY_PER_RDB_BYTE = 3;
 
   /**

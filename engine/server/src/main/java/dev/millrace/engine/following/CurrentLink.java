@@ -59,7 +59,10 @@ public final class CurrentLink {
     }
   }
 
-  /** Schedules an ACK of the applied offset, and another once that offset is durable. */
+  /**
+   * Schedules two REPLCONF ACKs: one now for the applied offset, and another once the AOF is
+   * fsynced up to that offset.
+   */
   void acknowledge() {
     MasterLink open = link;
     if (open != null) {

@@ -65,14 +65,16 @@ final class DatasetSwitch {
 
   /** The steps of a switch, in order. A step that cannot complete yet is retried. */
   private enum Step {
-    /** Waits until no snapshot or other change is using the AOF. */
+    /**
+     * Waits until no snapshot is using the AOF, and no other replacement of the AOF is in progress.
+     */
     BEGIN_CHANGE,
     AWAIT_JOURNAL_END,
-    /** From this step on, the dataset no longer matches the AOF. */
+    /** Marks the old dataset as diverged, because the following steps replace its AOF. */
     LEAVE_FORMER,
     /**
-     * Waits for AOF transfers to this server's replicas to end. The replicas were disconnected, so
-     * each transfer stops at its next chunk.
+     * Waits until we have stopped sending AOF files to our own replicas. They are already
+     * disconnected, so each transfer stops at its next chunk.
      */
     AWAIT_READERS,
     REPLACE_FILES,
@@ -96,9 +98,9 @@ final class DatasetSwitch {
   }
 
   /**
-   * Runs all steps.
+   * Replaces the live dataset and the AOF, and returns when that is done.
    *
-   * @throws IOException if the new dataset was not installed, or has no AOF
+   * @throws IOException if the new dataset could not be installed, or its AOF could not be started
    */
   void run(MasterLink link, NextLog log, Next next) throws IOException, InterruptedException {
     if (!next.libraries().isEmpty()) {

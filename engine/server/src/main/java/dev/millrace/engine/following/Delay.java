@@ -85,9 +85,10 @@ final class Delay implements AutoCloseable {
   }
 
   /**
-   * Checks that the replica has caught up or reached its apply limit.
+   * Checks that a delayed replica has applied everything it has received, or everything up to its
+   * {@link ApplyLimit}.
    *
-   * @throws CommandError otherwise
+   * @throws CommandError if it still has commands to apply
    */
   void requireEndReached() {
     if (applying != null) {
@@ -100,15 +101,16 @@ final class Delay implements AutoCloseable {
     return applying == null ? null : applying.unsupported();
   }
 
-  /** Whether the reader thread of an earlier, stopped delay still holds the AOF open. */
+  /** Whether delayed replication has been stopped, but its reader thread still has the AOF open. */
   boolean holdsLogYet() {
     return before != null && !before.isOver();
   }
 
   /**
-   * Starts the delay at startup, when only part of the AOF may have been applied.
+   * Starts delayed replication at server startup. The dataset may be at an offset before the end of
+   * the AOF.
    *
-   * @param known arrival times of the unapplied commands
+   * @param known the arrival times of the commands after that offset
    * @param saved the apply limit from before the restart
    */
   void beginAt(long offset, int database, ArrivalTimes known, ApplyLimit saved) {
@@ -116,11 +118,11 @@ final class Delay implements AutoCloseable {
   }
 
   /**
-   * Turns delayed replication on or off, as {@code repl-apply-delay} requires. Called when a master
+   * Turns delayed replication on or off to match {@code repl-apply-delay}. Called when a master
    * link starts.
    *
-   * @param mayBegin whether a delay may start, which requires that the dataset matches the
-   *     replication stream
+   * @param mayBegin whether the dataset matches the replication stream; if not, delayed replication
+   *     is not turned on
    */
   void adapt(boolean mayBegin) {
     if (!isOutdated(mayBegin)) {
@@ -153,8 +155,8 @@ final class Delay implements AutoCloseable {
     ApplySchedule schedule = new ApplySchedule(config.replication, known);
     schedule.restore(saved);
     if (schedule.until() < offset) {
-      // The dataset is already past repl-apply-until, so the replica would never apply anything.
-      // Clear the limit: it is left over from before a dataset replacement or a promotion.
+      // The dataset is already past repl-apply-until. That limit was set before the dataset was
+      // replaced or the server was promoted. Clear it, or the replica would never apply anything.
       LOG.warn(
           "repl-apply-until {} is lower than the offset of the dataset and has been cleared",
           schedule.until());

@@ -29,8 +29,8 @@ public final class DelayAtStart {
   }
 
   /**
-   * The offset up to which to replay the AOF: a command or transaction boundary, or the end of the
-   * AOF if there is no delay.
+   * Returns the offset at which startup should stop replaying the AOF. That is the end of the AOF,
+   * except on a delayed replica. The offset is never inside a command or transaction.
    */
   public static long dueOffset(Config config, SegmentedLog log, long now) throws IOException {
     if (!isWanted(config) || !config.replication.replicaof.value().isSet()) {

@@ -44,9 +44,10 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   private @Nullable IOException failure;
 
   /**
-   * Starts applying at the applier's offset, which is a command or transaction boundary.
+   * Starts applying commands at the dataset's current offset, which is a command or transaction
+   * boundary.
    *
-   * @param reread must start at the same offset
+   * @param reread the AOF reader; it must start at the same offset
    * @param isBaseAwaited whether a base snapshot is waiting for the dataset to reach a segment
    *     boundary
    */
@@ -80,8 +81,8 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(due); i++) {
       applyNext(due);
       if (isBaseAwaited.getAsBoolean() && isAtSegmentEnd()) {
-        // A base snapshot is waiting, and it can start only while the dataset is at a segment
-        // boundary. Return now to let it start.
+        // A base snapshot has been requested. It can start only while the dataset is at the end of
+        // an AOF segment, as it is now. So stop applying, to let the snapshot start.
         return true;
       }
     }
@@ -140,9 +141,10 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   }
 
   /**
-   * Checks that the replica has caught up or reached its apply limit.
+   * Checks that this replica has applied everything it has received, or everything up to its {@link
+   * ApplyLimit}. The check also passes if applying has failed.
    *
-   * @throws CommandError otherwise
+   * @throws CommandError if the replica still has commands to apply
    */
   void requireEndReached() {
     if (!isCaughtUp() && !isHeld() && failure == null) {

@@ -28,7 +28,8 @@ final class FailedPropagation implements Runnable {
 
   @Override
   public void run() {
-    // A writable replica may already differ from its master, so it does not panic.
+    // Exit only if this replica is read-only. On a writable replica, the command may have failed
+    // because clients changed the data.
     if (settings.replicaReadOnly.value()
         && settings.propagationErrorBehavior.value() != PropagationErrorBehavior.IGNORE) {
       LOG.error("This replica panicked sending an error to its master. Exiting...");

@@ -111,8 +111,8 @@ public final class Following implements AutoCloseable {
             config.persistence::directory,
             new BackgroundThread(core.environment(), executor::submit));
     if (config.persistence.appendonly.value()) {
-      // Use the state files only if the AOF is enabled. Servers without an AOF may share a
-      // directory, and would overwrite each other's files.
+      // Use the .stuck and .differs files only if the AOF is enabled. Servers without an AOF may
+      // share a directory, and would overwrite each other's files.
       core.condition().rememberIn(stuckFile, differsFile);
     }
 
@@ -267,9 +267,9 @@ public final class Following implements AutoCloseable {
     partialBase.restore();
     if (isReplica && log != null && DelayAtStart.isWanted(core.config())) {
       if (offset < log.writtenOffset()) {
-        // Some segments are not applied yet, so we do not know in which database they start. Redis
-        // would assume database 0, so mark every segment without a leading SELECT as unsafe for
-        // Redis to load.
+        // We have not replayed all segments, so we do not know which database is selected at the
+        // start of each. Redis assumes database 0 at the start of every AOF file. So mark all
+        // segments that do not begin with SELECT as unsafe for Redis to load.
         log.stockBarrier().suspectAll();
       }
       storage.store().stream().databaseAtEnd(offset < log.writtenOffset() ? -1 : database);
@@ -280,8 +280,8 @@ public final class Following implements AutoCloseable {
     if (isReplica) {
       role.follow(role.master());
     } else if (core.dataset().keyspace.hasLocalWrites()) {
-      // This server was a writable replica, and has writes that are not in its replication stream.
-      // It is starting as a master, so it needs a new replication history.
+      // This server was a writable replica and is now starting as a master. The writes that clients
+      // made on it are not in its replication stream, so it needs a new replication history.
       ownership.takeOver();
     }
   }
@@ -345,9 +345,9 @@ public final class Following implements AutoCloseable {
     stuckFile.writeIfDue();
     differsFile.writeIfDue();
     partialBase.review(role.master().isSet());
-    // After a promotion, keep the file with the MILLRACE APPLY UNTIL limit until the new base
-    // snapshot is written. A restart before then would load the old AOF, which still has the writes
-    // beyond the limit.
+    // After a promotion, do not delete the saved MILLRACE APPLY UNTIL limit until the new base
+    // snapshot is written. Until then, a restart would load the old AOF, which still holds the
+    // writes beyond the limit.
     if (!storage.baseRequests().has(BaseRequests.Cause.PROMOTION)) {
       delay.updateSavedLimit();
     }

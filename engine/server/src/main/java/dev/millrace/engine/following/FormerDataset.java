@@ -35,8 +35,8 @@ final class FormerDataset {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * After a failed save, the next attempt waits this many times as long as the failed one took. The
-   * wait is long because each attempt may fill the disk.
+   * The pause after a failed save, as a multiple of the time that the save took. The pause is long
+   * because each attempt may fill the disk.
    */
   private static final int PAUSE_FACTOR = 30;
 
@@ -55,7 +55,8 @@ final class FormerDataset {
   private final LostMaster lostMaster;
   private final ExecutorCalls executor;
 
-  // The version saved last, so that a retried full sync does not save the same dataset twice.
+  // The version of the dataset that was saved last. It keeps a retried full sync from saving the
+  // same data again.
   private @Nullable Version saved;
   private volatile @Nullable Failure lastFailure;
 
@@ -84,8 +85,8 @@ final class FormerDataset {
   boolean isAtRiskFrom(ReplicationId id, @Nullable MasterHistory master)
       throws InterruptedException {
     return executor.call(() -> {
-      // In cluster mode and with consensus, the replica verifies the master's node ID, so it cannot
-      // sync with the wrong server.
+      // There is no risk in cluster or consensus mode. In those modes the replica verifies the
+      // master's node ID, so it cannot sync with the wrong server.
       if (keyspace.size() == 0 || config.cluster.enabled.value() || config.consensus.isOn()) {
         return false;
       }
@@ -97,9 +98,10 @@ final class FormerDataset {
   }
 
   /**
-   * Postpones a full sync from an unrelated master, to give a Sentinel time to replace that master.
+   * Postpones a full sync from a master that has no replication ID in common with us. That gives a
+   * Sentinel time to replace the master. This method does not block.
    *
-   * @throws IOException with the reason, while a failover is still expected
+   * @throws IOException if a failover is still expected, so the sync must be retried later
    */
   void awaitFailover(MasterLink link) throws IOException, InterruptedException {
     String refusal = executor.call(() -> lostMaster.refusalOfUnrelated(link));
@@ -109,11 +111,11 @@ final class FormerDataset {
   }
 
   /**
-   * Saves the dataset to a file and waits for the result. Does nothing if it is already saved or
-   * saving is disabled.
+   * Saves the dataset to a file and waits for the result. Does nothing if the dataset is already
+   * saved, or if {@code repl-keep-replaced-datasets} is 0.
    *
-   * @throws IOException with the reason and the remedy, if the save fails and persistence is
-   *     enabled
+   * @throws IOException if the save fails and persistence is enabled. Without persistence, the
+   *     failure is only logged
    */
   void save(MasterLink link) throws IOException, InterruptedException {
     Optional<String> failure = executor.call(this::needsFile) ? attempt(link) : Optional.empty();

@@ -74,7 +74,7 @@ final class FullSync implements MasterLink.Copy {
   /**
    * Prepares to receive the dataset, without changing server state yet.
    *
-   * @param log closed together with this object
+   * @param log stores the received RDB; closing this object closes it too
    * @param switching installs the new dataset
    */
   FullSync(
@@ -113,8 +113,8 @@ final class FullSync implements MasterLink.Copy {
         load(new Kept(rdb, log.draft()), offer.bytes());
       } else {
         if (!isLittle && log.isResumed() && !hasDataset() && terms.beside(offer.bytes(), room)) {
-          // Enter the loading state now, so that clients get -LOADING during the resumed transfer,
-          // as they did before it was interrupted.
+          // Clients got -LOADING before this transfer was interrupted. Enter the loading state now,
+          // so that they get the same error while the rest of the RDB arrives.
           beginBeside();
         }
         loadStored(log.store(rdb));
@@ -319,7 +319,10 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
-  /** Tees the bytes read to {@code copy}, if it is not null. Used by the read-ahead thread. */
+  /**
+   * A channel that also writes everything it reads to a second channel, if there is one. Used by
+   * the read-ahead thread.
+   */
   private record Kept(ReadableByteChannel from, @Nullable WritableByteChannel copy)
       implements ReadableByteChannel {
     @Override

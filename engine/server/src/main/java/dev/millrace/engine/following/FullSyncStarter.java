@@ -62,8 +62,9 @@ final class FullSyncStarter {
   }
 
   /**
-   * Starts a resumable full sync. {@code start} identifies the master's base snapshot and the
-   * position from which it is sent.
+   * Starts a resumable full sync.
+   *
+   * @param start says which base snapshot the master is sending, and from which byte
    */
   MasterLink.Copy begin(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException {

@@ -53,7 +53,10 @@ final class LineFile implements AutoCloseable {
     writer.writeIfDue();
   }
 
-  /** Calls back with null once the latest line is on disk, or with the error. */
+  /**
+   * Runs the callback once the latest line is on disk or the write has failed. The callback gets
+   * the error, or null on success.
+   */
   void whenSaved(Consumer<@Nullable String> then) {
     writer.save(writer.changes(), then);
   }

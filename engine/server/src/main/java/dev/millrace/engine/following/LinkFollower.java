@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the master link's callbacks into the server, mostly by delegating to the executor.
+ * Handles the callbacks from a {@link MasterLink}, mostly by passing the work to the executor.
  *
  * <p>Runs on: the master link thread.
  */
@@ -88,8 +88,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   public MasterLink.@Nullable Position meet(
       MasterLink from, MasterLink.Position here, MasterHistory master) throws InterruptedException {
     MasterLink.Position wanted = rejoin.meet(from, here, master);
-    // If Rejoin returned our position unchanged, compute the position again. A failed rollback may
-    // have flushed the dataset, and we must then ask for a full sync.
+    // An unchanged position can mean that a rollback failed. The rollback may have flushed the
+    // dataset first, and we would then need a full sync. So compute the position again.
     return here.equals(wanted) ? position(from) : wanted;
   }
 

@@ -49,7 +49,10 @@ final class LogReread implements AutoCloseable {
     this.requests = requests;
   }
 
-  /** Starts the reader at {@code offset}. It reads nothing until {@link #upTo} raises the limit. */
+  /**
+   * Starts the reader thread at {@code offset}. The thread reads nothing until {@link #upTo} tells
+   * it how far to read.
+   */
   LogReread start(long offset) {
     end = offset;
     environment.newThread("delayed-read", () -> read(offset)).start();

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Protects a replica's data when its master restarts with an empty dataset. A full sync would erase
- * the replica's data too, so the replica refuses it while a connected Sentinel is expected to fail
- * over. After an explicit REPLICAOF, the full sync is always accepted.
+ * the replica's data too. So if a Sentinel is connected, the replica refuses the sync for a while,
+ * to give the Sentinel time to fail over. After an explicit REPLICAOF, the full sync is always
+ * accepted.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,8 +37,8 @@ final class LostMaster {
   }
 
   /**
-   * Records that a Sentinel is watching this replica, and will fail over within {@code millis} if
-   * the master restarts without its data. The replica relies on that only while the Sentinel stays
+   * Records that a Sentinel is watching this replica. If the master restarts without its data, the
+   * replica waits up to {@code millis} for a failover. It waits only as long as that Sentinel stays
    * connected.
    */
   void watchedBy(Client client, long millis) {
@@ -65,8 +66,10 @@ final class LostMaster {
   }
 
   /**
-   * Returns the reason for refusing a full sync from a master that shares no replication ID with
-   * us, or null. Unlike {@link #refusal}, it ignores key counts.
+   * Decides whether to accept a full sync from a master that has no replication ID in common with
+   * us. Unlike {@link #refusal}, this method does not compare key counts.
+   *
+   * @return the reason for refusing the sync, or null to accept it
    */
   @Nullable String refusalOfUnrelated(MasterLink from) {
     return awaitsFailover(from)

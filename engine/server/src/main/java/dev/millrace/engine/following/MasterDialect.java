@@ -45,8 +45,9 @@ public final class MasterDialect {
   /** Determines from a master's HELLO reply which JSON dialect its replication stream uses. */
   public static JsonDialect ofStream(Reply hello, JsonDialect configured) {
     JsonDialect dialect = named(hello, configured);
-    // A master without a JSON module may load one later. Redis can load only RedisJSON, so assume
-    // our own dialect. Valkey could also load valkey-json, so its dialect stays unknown.
+    // The master may have no JSON module now, but load one later. On Redis that can only be
+    // RedisJSON, so assume Millrace's own dialect. On Valkey it could be RedisJSON or valkey-json,
+    // so the dialect stays unknown.
     return dialect == JsonDialect.UNKNOWN && isText(field(hello, "server"), "redis")
         ? JsonDialect.MILLRACE
         : dialect;
@@ -70,8 +71,8 @@ public final class MasterDialect {
   }
 
   /**
-   * Whether we know the master's JSON dialect, from its modules or from our configuration. If so,
-   * it must be compared with the dialect of our dataset.
+   * Whether the master uses the dialect of a known JSON module, according to its HELLO reply or our
+   * configuration. If so, that dialect still has to be compared with our dataset's.
    */
   boolean isForeign(MasterConnection open) throws IOException {
     return named(open.askForHello(), configured.get()) != JsonDialect.UNKNOWN;

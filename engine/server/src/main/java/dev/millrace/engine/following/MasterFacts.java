@@ -73,8 +73,8 @@ final class MasterFacts {
       out.field("repl_stuck", 1);
       out.field("repl_stuck_reason", stuckReason);
     }
-    // Report priority 0 if this replica must not be promoted. No Sentinel, whether Millrace's or
-    // Redis's, promotes a replica with that priority.
+    // Report priority 0 if this replica must not be promoted. Both Millrace and Redis Sentinels
+    // skip replicas with that priority.
     out.field("slave_priority", condition.mayBePromoted() ? settings.replicaPriority.value() : 0);
     out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
     out.field("replica_announced", settings.replicaAnnounced.value() ? 1 : 0);
@@ -126,9 +126,11 @@ final class MasterFacts {
   }
 
   /**
-   * Returns the age of this replica's data in seconds, or -1 if it should not be reported. INFO
-   * shows the age as {@code master_link_down_since_seconds}, even while the link is up. Sentinels
-   * check that field before they promote a replica, so they skip one whose data is too old.
+   * Returns the age of this replica's data in seconds, or -1 if it should not be reported.
+   *
+   * <p>Sentinels do not promote a replica whose {@code master_link_down_since_seconds} is too high.
+   * So INFO reports the age in that field, even while the link is up. A replica with stale data is
+   * then not promoted.
    */
   private long staleSeconds(MasterLink link) {
     long millis = condition.age().stalenessMillis();
@@ -136,8 +138,9 @@ final class MasterFacts {
     if (millis == DataAge.UNKNOWN || (isCurrent && downSeconds(link) < 0)) {
       return -1;
     }
-    // Subtract the interval between samples, because even a caught-up replica can appear that far
-    // behind. The age may be DataAge.UNBOUNDED, so report at most the time since 1970.
+    // The master's offset is sampled once a second, so even a caught-up replica can appear a second
+    // behind. Subtract that second. Also cap the age at the time since 1970, because it may be
+    // DataAge.UNBOUNDED.
     return Math.clamp(millis - PositionProbe.PERIOD_MILLIS, 0, clockMillis.getAsLong()) / 1000;
   }
 }

@@ -46,11 +46,12 @@ final class MasterStream implements AutoCloseable {
   private int databaseApplied;
 
   /**
-   * Creates the applier.
+   * Creates an instance that applies the master's commands.
    *
-   * @param client represents the master; its replies are discarded
-   * @param unitEnd run after each command or transaction has been appended
-   * @param failures notified of a failed command before it is appended
+   * @param client the client that represents the master; its replies are discarded
+   * @param unitEnd called after each command or transaction has been appended to our replication
+   *     stream
+   * @param failures notified when a command fails, before that command is appended
    */
   MasterStream(
       Dispatcher dispatcher,
@@ -76,7 +77,8 @@ final class MasterStream implements AutoCloseable {
 
   /**
    * Prepares for a new connection to the master. Discards unapplied input, which the master will
-   * resend. New input is appended to our replication stream.
+   * resend. Also undoes {@link #rereadFrom}, so new commands are appended to our replication stream
+   * again.
    */
   void restart() {
     rereading = false;
@@ -120,7 +122,8 @@ final class MasterStream implements AutoCloseable {
    */
   void apply(byte[] bytes, int from, int length) throws IOException {
     ExpiryMode before = keyspace.expiryMode();
-    // Keys expire only when the master sends a DEL, regardless of our clock.
+    // Treat no key as expired while applying the master's commands. The master sends a DEL when a
+    // key expires.
     keyspace.expiryMode(ExpiryMode.IGNORE);
     try {
       decoder.take(bytes, from, length, run);
@@ -133,8 +136,9 @@ final class MasterStream implements AutoCloseable {
   private void run(Request request) throws IOException {
     boolean inTransaction = client.transaction().isOpen();
     if (inTransaction && !rereading) {
-      // In a transaction, check each command and its options before it is queued. If EXEC failed
-      // halfway, the commands that had already run could not be undone.
+      // Before queuing a command in a transaction, check that we support the command and its
+      // options. Finding out during EXEC would be too late, because the earlier commands could not
+      // be undone.
       StreamDecoder.requireSupported(request, trial);
     } else if (!Unsupported.isSkipped(request, keyspace.skipped().isAllowed())) {
       StreamDecoder.requireKnown(request);
@@ -145,8 +149,8 @@ final class MasterStream implements AutoCloseable {
     if (unsupported != null) {
       client.reply().truncate(0);
       boolean executed = inTransaction && !client.transaction().isOpen();
-      // Check whether the failed command has changed data, as JSON.MSET can. If so, report it as
-      // partly applied, because running it again would give a different result.
+      // Some commands, such as JSON.MSET, can fail after they have changed data. Report such a
+      // command as partly applied, because running it again would give a different result.
       boolean changed = dispatcher.changesTotal() != changesBefore;
       throw UnsupportedCommandException.ofMaster(unsupported, executed || changed);
     }
@@ -154,9 +158,9 @@ final class MasterStream implements AutoCloseable {
     if (errors > 0) {
       failures.report(request, client.reply(), errors);
       String failed = dispatcher.failedWrite();
-      // Record that this replica has lost a write. Do not record it if clients have written to the
-      // replica or keys were skipped, because its data is then expected to differ from the
-      // master's.
+      // Record that this replica has lost a write, unless its data is expected to differ from the
+      // master's anyway. That is expected if clients have written to the replica, or if it has
+      // skipped keys of unsupported types.
       if (failed != null
           && !keyspace.hasLocalWrites()
           && keyspace.skipped().total(SkippedData.Kind.KEYS) == 0) {

@@ -13,11 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queues data received from the master until it is applied in order. A delayed replica writes the
- * data to its AOF instead of applying it. After malformed input, the rest of that connection's data
- * is discarded.
+ * Queues the chunks received from the master, and applies them in order. A delayed replica writes
+ * them to its AOF instead of applying them. After malformed input, the rest of that connection's
+ * data is discarded.
  *
- * <p>The queue is bounded (law L7), because a {@link MasterLink} limits its outstanding chunks.
+ * <p>The queue is bounded (law L7), because a {@link MasterLink} stops reading while too many of
+ * its chunks are queued.
  *
  * <p>Owned by: executor thread.
  */
@@ -89,7 +90,10 @@ final class MasterStreamQueue implements Slice {
     return more || canContinue();
   }
 
-  /** Returns false: pausing between batches of queued data would increase replication lag. */
+  /**
+   * The executor must not sleep while data from the master is queued, because that would increase
+   * replication lag.
+   */
   @Override
   public boolean mayRest() {
     return false;

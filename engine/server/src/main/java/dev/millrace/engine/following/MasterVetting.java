@@ -47,9 +47,9 @@ final class MasterVetting {
   }
 
   /**
-   * Queries the master. If it shares no replication ID with us, our dataset must be saved before a
-   * full sync replaces it. This method saves it now, because after PSYNC the save would hold up the
-   * transfer of the master's snapshot.
+   * Queries the master before PSYNC. If the master has no replication ID in common with us, this
+   * method also saves our dataset to a file, because a full sync will replace it. Saving it after
+   * PSYNC would hold up the transfer of the master's snapshot.
    *
    * @throws IOException with the reason if PSYNC must not be sent yet
    */
@@ -59,8 +59,8 @@ final class MasterVetting {
     DataAge.Sample sample = query.ask(ownOffset);
     JsonDialect ofBase =
         query.isAnsweredByMillrace() ? JsonDialect.MILLRACE : dialect.beforePsync(link, open);
-    // Skip a master that is still loading: its replication IDs are not final, and it will refuse
-    // PSYNC.
+    // Do not treat a master as unrelated while it is loading. Its replication IDs may still change,
+    // and it will refuse PSYNC anyway.
     boolean mayBeUnrelated =
         sample != null
             && former.isAtRiskFrom(sample.position().id(), null)
@@ -71,9 +71,10 @@ final class MasterVetting {
       latest = findings;
     }
     if (history != null && former.isAtRiskFrom(history.history().id(), history)) {
-      // The master shares no replication ID with us. That suggests data loss only if the previous
-      // and the current master are both Millrace, so wait for a failover only then. Redis and
-      // Valkey lose their IDs even when they restart from an AOF.
+      // The master has no replication ID in common with us. For Redis and Valkey that is normal,
+      // because they lose their IDs even when they restart from an AOF. For Millrace it suggests
+      // data loss. So wait for a failover only if both this master and the previous one are
+      // Millrace.
       Findings before = accepted;
       if (findings.isMillrace && before != null && before.isMillrace) {
         former.awaitFailover(link);
@@ -108,9 +109,9 @@ final class MasterVetting {
   }
 
   /**
-   * Called when the master accepts PSYNC. Passes the offset that the master reported in the
-   * handshake to {@link AgeWatch}. The offset could not be trusted earlier, because the master
-   * might still have been loading its dataset.
+   * Called when the master accepts PSYNC. Gives {@link AgeWatch} the master offset that we sampled
+   * during the handshake. We can trust that offset only now, because the master might still have
+   * been loading its dataset.
    */
   void accepted(MasterLink link) {
     Findings findings = latest;

@@ -6,8 +6,8 @@ import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.replication.Role;
 
 /**
- * Tells the master and the Sentinels if this replica would be unable to accept writes as a master.
- * Planned failovers then skip this replica.
+ * Reports whether this replica could accept writes if it were promoted. The master learns that from
+ * REPLCONF ACK, and Sentinels from INFO. Planned failovers skip a replica that could not.
  *
  * <p>Owned by: executor thread.
  */

@@ -145,8 +145,9 @@ final class PartialBaseKeeper implements AutoCloseable {
    * a replica that has no AOF must be able to sync even if its disk is unusable.
    */
   private @Nullable PartialBase nameless(BaseIdentity base) {
-    // If writing the previous file failed, create no file this time. The write could fail again:
-    // the cause may be a disk quota, which the check for free space cannot detect.
+    // Create no file if the previous one could not be written, because this one would probably fail
+    // too. For example, a disk quota may be exhausted, which the check for free space cannot
+    // detect.
     IOException failure = lastWriteFailure;
     lastWriteFailure = null;
     if (failure == null) {

@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares our replication history with a new master's, to make a partial resync possible. After a
- * failover, this server may have writes that the new master lacks. It then rolls back to the
- * divergence point, or falls back to a full sync.
+ * Tries to avoid a full sync with a new master, by comparing its replication history with ours.
+ * After a failover, this server may have writes that the new master lacks. This server then rolls
+ * back to the divergence point, and requests a partial resync from there. If it cannot roll back,
+ * it needs a full sync.
  *
  * <p>Owned by: the master link thread.
  */
@@ -26,7 +27,8 @@ final class Rejoin {
   private final ExecutorCalls executor;
   private final Supplier<ReplicationHistory> history;
   private final Rollback rollback;
-  // The history last reported by the master, and the divergence point of the last failed rollback.
+  // "master" is the replication history that the master reported last. "missed" is the target of
+  // the last rollback, if that rollback failed.
   private volatile @Nullable MasterHistory master;
   private volatile @Nullable ForkPoint missed;
 
@@ -42,10 +44,12 @@ final class Rejoin {
   }
 
   /**
-   * Returns the position to request in PSYNC, rolling back first if necessary.
+   * Chooses the replication ID and offset to request in PSYNC. Rolls this server back first if
+   * necessary.
    *
    * @param here our current position
-   * @return {@code here} if there is no better position; null to retry later
+   * @return the position to request, which is our current one if there is no better one; null to
+   *     retry later
    */
   @Nullable Position meet(MasterLink link, Position here, MasterHistory past)
       throws InterruptedException {
@@ -76,8 +80,8 @@ final class Rejoin {
       missed = null;
       return new Position(fork.id(), offset, false);
     } catch (IOException | RuntimeException e) {
-      // Remember the divergence point, so that the same rollback is not tried again. The exception
-      // is a closed link: the rollback was only interrupted, and a later link may retry it.
+      // Remember that the rollback to this point failed, so that we do not try it again. If the
+      // link was closed, however, the rollback was only interrupted, and a later link may retry it.
       missed = link.isClosed() ? null : fork;
       LOG.warn(
           "this server diverged from its master at offset {} and cannot roll back, so"
@@ -94,8 +98,8 @@ final class Rejoin {
    */
   private static @Nullable Position behind(Position here, MasterHistory past) {
     if (!past.isReplica()) {
-      // The master has lost its latest writes but kept its replication ID. Do not wait for it to
-      // reach our offset, because it would get there with different writes.
+      // The master has lost its latest writes but kept its replication ID. Send PSYNC now. If we
+      // waited, the master would reach our offset with writes that differ from ours.
       return here;
     }
     LOG.info(

@@ -3,8 +3,9 @@ package dev.millrace.engine.following;
 import dev.millrace.engine.core.ReplicaCondition;
 
 /**
- * Starts and stops a replica's {@code repl-apply-delay}, taking into account whether the dataset
- * has diverged ({@link ReplicaCondition}).
+ * Keeps delayed replication ({@code repl-apply-delay}) consistent with the {@link
+ * ReplicaCondition}. A delay never starts on a diverged dataset. Stopping a delay before all
+ * commands are applied marks the dataset as diverged.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,9 +33,10 @@ final class ReplicaPosition {
   }
 
   /**
-   * Checks that the replica has caught up or reached its apply limit.
+   * Checks that a delayed replica has applied everything it has received, or everything up to its
+   * {@link ApplyLimit}.
    *
-   * @throws CommandError otherwise
+   * @throws CommandError if it still has commands to apply
    */
   void requireEndReached() {
     delay.requireEndReached();

@@ -90,9 +90,9 @@ final class ReplicaRole implements Role {
 
   @Override
   public void handOver(ReplicaOf replica, Consumer<Boolean> answered) {
-    // Keep our replicas connected until the failover target has replied. The target is one of them.
-    // With "replica-serve-stale-data no", it would reject our handshake as soon as its link to us
-    // is down.
+    // Disconnect our replicas only after the failover target has replied, because the target is one
+    // of them. If it has "replica-serve-stale-data no" and loses its link to us, it rejects our
+    // handshake.
     follow(replica, links.toSuccessor(replica, answered.andThen(_ -> stream.dismissReplicas())));
   }
 

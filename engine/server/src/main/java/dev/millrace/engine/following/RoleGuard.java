@@ -12,8 +12,9 @@ import dev.millrace.engine.pipeline.Gatekeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects writes on a read-only replica, and stale reads if they are disabled. In any role, it also
- * rejects most commands while the dataset is loading.
+ * Rejects commands because of the server's role or loading state. A read-only replica rejects
+ * writes. A stale replica rejects reads if {@code replica-serve-stale-data} is off. Both masters
+ * and replicas reject most commands while the dataset is loading.
  *
  * <p>Owned by: executor thread.
  */
@@ -51,9 +52,9 @@ public final class RoleGuard implements Gatekeeper {
         && !command.has(CommandFlag.STALE)) {
       return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
     }
-    // Reject commands if this replica lags too far behind. Admin commands are still allowed, so
-    // that backups and Millrace replicas can keep reading our replication stream, which is late but
-    // correct.
+    // Reject commands if this replica lags too far behind. Still allow admin commands, because
+    // backups and Millrace replicas need them to read our replication stream. The stream is correct
+    // even when it lags.
     if (!settings.replicaServeStaleData.value()
         && !command.has(CommandFlag.STALE)
         && !command.has(CommandFlag.ADMIN)

@@ -81,10 +81,10 @@ final class Rollback {
   }
 
   /**
-   * Performs the rollback.
+   * Rolls back to the divergence point. If that point lies inside a command or transaction, rolls
+   * back to the start of that command or transaction.
    *
-   * @return the new replication offset. Normally that is the divergence point. If that point lies
-   *     inside a command or transaction, it is the start of that command or transaction
+   * @return the new replication offset
    * @throws IOException with the reason if the rollback is not possible
    */
   long run(MasterLink link, ForkPoint fork) throws IOException, InterruptedException {
@@ -103,9 +103,9 @@ final class Rollback {
   }
 
   /**
-   * Enters the loading state, and waits until the AOF is fully written and idle. No base snapshot
-   * starts in that state. That matters because a new snapshot could cause the deletion of the older
-   * one that the rollback must load.
+   * Enters the loading state, and waits until the AOF is fully written and idle. The loading state
+   * prevents new base snapshots. After a new snapshot, the server might delete the older one that
+   * the rollback must load.
    */
   private void begin(MasterLink link, RollbackStart.Terms terms, SegmentedLog log)
       throws IOException, InterruptedException {

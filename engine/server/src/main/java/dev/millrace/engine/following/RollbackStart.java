@@ -80,8 +80,9 @@ final class RollbackStart {
 
   private String refusal() {
     if (!keeper.mayRollBack()) {
-      // A rollback keeps the discarded writes in files in the AOF directory. With "appendonly no"
-      // they would be lost, because that AOF only serves replicas and is deleted at startup.
+      // A rollback saves the discarded writes in the AOF directory. With "appendonly no", any AOF
+      // exists only to serve replicas and is deleted at the next startup, so those writes would be
+      // lost.
       return "there is no AOF to keep the discarded writes (appendonly is no, or the AOF has failed)";
     }
     if (!condition.matchesHistory()) {

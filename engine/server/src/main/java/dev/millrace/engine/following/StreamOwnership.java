@@ -75,9 +75,9 @@ final class StreamOwnership {
     requests.demoted();
     clients.roleChanged();
 
-    // The server may become a replica in the middle of a transaction. The writes that the
-    // transaction has already made can then no longer enter the replication stream, so the dataset
-    // has diverged from the stream.
+    // The server may become a replica in the middle of a transaction. A replica cannot add its own
+    // writes to the replication stream. So if the transaction has already written something, the
+    // dataset no longer matches the stream.
     Effects effects = dataset.effects;
     if (effects.count() > 0) {
       condition.diverged();
@@ -101,8 +101,8 @@ final class StreamOwnership {
     if (!condition.matchesHistory()
         || keyspace.skipped().isAllowed()
         || keyspace.hasLocalWrites()) {
-      // Our dataset may differ from those of the old master's other replicas. Start a history that
-      // omits the old replication ID, so that they get a full sync instead of a partial resync.
+      // Our data may differ from that of the other replicas, so they must not continue with a
+      // partial resync. Forget the old replication ID, which forces them into a full sync.
       keyspace.localWrites(false);
       // The promotion may happen in the middle of a transaction. Do not propagate the writes that
       // the transaction has already made, because they do not belong in the old AOF. The new base
@@ -156,7 +156,8 @@ final class StreamOwnership {
   MasterLink.Position wanted(boolean mayLack) {
     long here = stream.offset();
     ReplicationHistory history = replication.history();
-    // An incomplete dataset needs a full sync once repl-sync-less is turned off.
+    // If repl-sync-less skipped the full sync and has since been turned off, ask for a full sync to
+    // get the missing keys.
     boolean lacking = condition.lacksKeys() && !mayLack;
     return new MasterLink.Position(
         history.nameOfStream(here),

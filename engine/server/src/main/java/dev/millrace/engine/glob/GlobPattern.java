@@ -215,8 +215,10 @@ public final class GlobPattern {
   }
 
   /**
-   * Returns the char or byte at {@code index}. Reads from {@code heap} (a {@code String} or {@code
-   * byte[]}), or from off-heap memory at {@code address} if that is null.
+   * Returns the char or byte at {@code index}.
+   *
+   * @param heap the {@code String} or {@code byte[]} to read, or null to read off-heap memory
+   * @param address the start of the off-heap memory
    */
   private static int at(@Nullable Object heap, long address, int index) {
     if (heap == null) {

@@ -40,9 +40,9 @@ public final class CoreAffinity {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Unpins a thread just before it creates another thread, so that the new thread does not inherit
-   * the pinning. This uses an inheritable thread-local, because its {@code childValue} method is
-   * the only hook that Java runs in the creating thread.
+   * Stops new threads from inheriting the CPU pinning of the thread that creates them. Java calls
+   * {@code childValue} on the creating thread whenever a {@link Thread} is constructed, so that
+   * method unpins the creating thread. Java has no other such hook.
    */
   private static final ThreadLocal<@Nullable CoreAffinity> OF_THREAD =
       new InheritableThreadLocal<>() {
@@ -83,10 +83,9 @@ public final class CoreAffinity {
   }
 
   /**
-   * Unpins the calling thread if it is pinned to a core. Call this before waking a virtual thread.
-   * The JVM may then start a carrier thread, which would inherit the pinning. The automatic
-   * unpinning in {@link #OF_THREAD} misses that case, because carrier threads inherit no
-   * thread-locals.
+   * Unpins the calling thread if it is pinned to a core. Call this before waking a virtual thread:
+   * the JVM may start a new carrier thread for it, which would inherit the pinning. The hook in
+   * {@link #OF_THREAD} does not run in that case, because carrier threads inherit no thread-locals.
    */
   public static void releaseCurrentThread() {
     CoreAffinity own = OF_THREAD.get();
@@ -95,7 +94,10 @@ public final class CoreAffinity {
     }
   }
 
-  /** Registers the calling thread as the one to pin, until it calls {@link #leave}. */
+  /**
+   * Registers the calling thread as the one that {@link #bindHere} pins. The thread stays
+   * registered until it calls {@link #leave}.
+   */
   public synchronized void join() {
     if (Kernel.IS_LINUX) {
       follower = currentThread();
@@ -103,7 +105,10 @@ public final class CoreAffinity {
     }
   }
 
-  /** Undoes {@link #join}. Must be called before the thread exits and Linux reuses its ID. */
+  /**
+   * Unregisters the thread that called {@link #join}. Call this before that thread exits, because
+   * Linux may then give its ID to another thread.
+   */
   public synchronized void leave() {
     release();
     follower = NO_THREAD;
@@ -111,8 +116,8 @@ public final class CoreAffinity {
   }
 
   /**
-   * Tries to pin the thread that called {@link #join} to the CPU core on which the caller is
-   * running. Returns whether that thread is now pinned there.
+   * Tries to pin the registered thread (see {@link #join}) to the CPU core that the current thread
+   * is running on. Returns whether the registered thread is now pinned there.
    */
   public boolean bindHere() {
     if (follower == NO_THREAD) {
@@ -128,9 +133,9 @@ public final class CoreAffinity {
       return false;
     }
     int before = core;
-    // Set "core" before checking isAsleep. The follower may wake up right after the check and call
-    // release(). It then sees that it is being pinned, and waits for this lock before it unpins
-    // itself.
+    // Set "core" before checking isAsleep, because the sleeping thread may wake up right after the
+    // check and call release(). With "core" set, release() waits for this lock and then undoes the
+    // pinning. Otherwise it would find nothing to undo.
     core = here;
     if (isAsleep.getAsBoolean()) {
       if (readMask(NO_THREAD) && coresInMask() > 1 && writeMask(only(here))) {
@@ -159,8 +164,8 @@ public final class CoreAffinity {
   }
 
   private synchronized void unbind() {
-    // Restore the waking thread's affinity mask. If that thread has exited (only at shutdown), use
-    // the process's mask.
+    // Give the pinned thread the affinity mask of the thread that pinned it. At shutdown that
+    // thread may have exited, so fall back to the process's mask.
     if (isBound() && (readMask(waker) || readMask((int) ProcessHandle.current().pid()))) {
       writeMask(restored.copyFrom(mask));
     }
@@ -168,9 +173,9 @@ public final class CoreAffinity {
   }
 
   /**
-   * Unpins the thread that called {@link #join}, and lets it use any cores that were added to the
-   * process's cpuset. Linux does not do that for a thread whose affinity was set explicitly. So
-   * this method copies the current affinity mask from the thread that last did the pinning.
+   * Unpins the registered thread, and updates the set of cores that it may use. When cores are
+   * added to the process's cpuset, Linux does not add them to a thread whose affinity was set
+   * explicitly. So this method copies the current mask of the thread that last did the pinning.
    */
   public synchronized void refresh() {
     release();

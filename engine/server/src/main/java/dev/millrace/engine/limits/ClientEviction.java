@@ -91,9 +91,9 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Returns the limits on client buffers, and first recomputes them if {@code maxmemory} has
-   * changed. Recomputing them at the next timer tick would be too late, because each client could
-   * buffer 64 MB by then.
+   * Returns the limits on client buffers. They are recomputed as soon as {@code maxmemory} changes.
+   * Waiting for the next timer tick would take too long, because each client could buffer 64 MB by
+   * then.
    */
   private BufferBudget budget() {
     long maxmemory = config.memory.maxmemory.value();
@@ -144,11 +144,12 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Measures the clients in {@link #answered} again. Their last measurement includes request
-   * batches that have since been released, and keys should not be evicted for that memory.
+   * Measures the memory of the clients in {@link #answered} again. Their request batches have been
+   * released since the last measurement, and that memory should not cause key eviction.
    *
-   * @return the client memory that counts toward {@code maxmemory}. Up to {@link
-   *     #UNDER_WAY_BYTES_MAX} of the batch that {@code running} is executing are left out
+   * @param running the client whose command is being executed, if any. Up to {@link
+   *     #UNDER_WAY_BYTES_MAX} of its current request batch are not counted
+   * @return the client memory that counts toward {@code maxmemory}
    */
   long countAgain(@Nullable Client running) {
     countAnswered();
@@ -245,9 +246,9 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Closes clients, largest first, until their buffers fit in the {@link BufferBudget}. The largest
-   * client that stays open is left out of the total, because the per-client limits may allow one
-   * client to use more than the whole budget.
+   * Closes clients, largest first, until the buffers of the others fit in the {@link BufferBudget}.
+   * The largest remaining client does not count toward the budget, because its own limits may allow
+   * it more than the whole budget.
    */
   private void evictForBudget() {
     long closeBytes = budget().closeBytes();

@@ -50,7 +50,10 @@ final class HeapGuard implements Gatekeeper, Periodic {
    */
   private static final long RECHECK_MILLIS = 10_000;
 
-  /** Full names of the commands that retain heap state, in addition to the blocking commands. */
+  /**
+   * The commands that make the server keep more state on the Java heap, by full name. Blocking
+   * commands do that too, but are recognized by their flag.
+   */
   private static final Set<String> HEAP_GROWING_COMMANDS =
       Set.of(
           "subscribe",

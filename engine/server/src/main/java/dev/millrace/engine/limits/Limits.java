@@ -88,9 +88,9 @@ public final class Limits {
         new WriteGuard(
             storage.keeper()::obstacleToWrites,
             storage::lastSaveForbidsWrites,
-            // Ignore min-replicas-to-write with consensus, because writes wait for the in-sync
-            // replicas instead. The directive must not reject writes while replicas reconnect to a
-            // new leader.
+            // Ignore min-replicas-to-write in consensus mode, where each write waits for the
+            // in-sync replicas anyway. The directive would otherwise reject writes while the
+            // replicas reconnect to a new leader.
             config.consensus.isOn() ? _ -> null : minReplicas::refusal,
             dataset.clock);
     fitness =
@@ -153,12 +153,12 @@ public final class Limits {
     return heap;
   }
 
-  /** The job that updates the keyspace's share of {@code maxmemory}. */
+  /** The job that recomputes how much of {@code maxmemory} is left for keys. */
   public Periodic roomCheck() {
     return memory;
   }
 
-  /** The job that enforces {@code timeout} and ends deadlocked pipelines. */
+  /** The job that closes idle and deadlocked connections; see {@link IdleClients}. */
   public Periodic idleClients() {
     return new IdleClients(core.clients(), core.config().network);
   }

@@ -86,8 +86,8 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   }
 
   /**
-   * Whether this replica would reject writes with OOM if it were promoted. As a replica, it may be
-   * ignoring {@code maxmemory}.
+   * Whether this replica would reject writes with OOM if it were promoted. A replica can be over
+   * {@code maxmemory}, because by default it ignores the limit.
    */
   boolean wouldRefuseAsMaster() {
     return keyspace.evictionPolicy() == EvictionPolicy.NOEVICTION
@@ -111,9 +111,9 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   }
 
   /**
-   * Continues an unfinished eviction in the background. This task never starts an eviction itself.
-   * That is left to the next command, so that a client with CLIENT TRACKING gets the invalidation
-   * messages before the command's reply.
+   * Continues an unfinished eviction in the background. This task never starts a new eviction; the
+   * next command does. That way, a client with CLIENT TRACKING gets the invalidation messages
+   * before the reply to that command.
    */
   @Override
   public boolean run(long nowMillis) {
@@ -153,8 +153,8 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
     int evicted = 0;
     while (countedBytes() > roomBytes) {
       if (isSnapshotCongested.getAsBoolean()) {
-        // Postpone eviction until the snapshot has buffer space again. Writers are paused until
-        // then.
+        // The running snapshot may have to save a key before we evict it, but its buffer is full.
+        // Postpone eviction until there is space. Client writes are paused meanwhile.
         unfinished = keyspace.evictionPolicy() != EvictionPolicy.NOEVICTION;
         return unfinished;
       } else if (!keyspace.lazyFree().isIdle()) {

@@ -24,7 +24,8 @@ final class MemoryRoom {
   /**
    * Creates the calculator.
    *
-   * @param otherBytes the server's own overhead that counts toward the limit
+   * @param otherBytes the memory of the replication backlog and scripts, which counts toward {@code
+   *     maxmemory}
    */
   MemoryRoom(
       Config config,
@@ -46,8 +47,10 @@ final class MemoryRoom {
   }
 
   /**
-   * Like {@link #bytes}, but first updates the measurement of client memory. The requests that the
-   * {@code running} client is executing are not counted.
+   * Like {@link #bytes}, but first updates the measurement of client memory.
+   *
+   * @param running the client whose command is being executed, if any. Its current requests are not
+   *     counted; see {@link ClientEviction#countAgain}
    */
   long bytesWhile(@Nullable Client running) {
     return beside(clients.countAgain(running));

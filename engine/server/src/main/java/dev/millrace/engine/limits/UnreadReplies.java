@@ -7,26 +7,27 @@ import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pubsub.Outbox;
 
 /**
- * Decides when to stop running a client's commands until it reads its replies (law L7). Normally
- * that happens at the client's own output limit. While all clients together have too many unread
- * replies, a much lower limit applies.
+ * Decides when to pause a client that is not reading its replies (law L7). Normally a client is
+ * paused at its own output limit. While all clients together have too many unread replies, a much
+ * lower limit applies.
  *
- * <p>A client that has read all its replies is never paused. Its application may use several
- * connections from one thread, and read from the others only after this one has replied.
+ * <p>A client that has read all its replies is never paused, because that could deadlock. An
+ * application may use several connections from one thread. It would wait for a reply on the paused
+ * connection, and never read the others.
  *
  * <p>Owned by: executor thread.
  */
 final class UnreadReplies implements OutputBound {
   /**
-   * While all clients together have too many unread replies, a client is paused once its own unread
-   * replies exceed this size.
+   * The reduced limit on one client's unread replies. It applies while all clients together have
+   * too many unread replies.
    */
   static final long CROWDED_BYTES = 1 << 20;
 
   /**
-   * A client that also receives push messages is paused once its unread replies exceed this size.
-   * That leaves half of its output buffer for the messages, which keep coming during the pause. If
-   * the buffer overflowed, the client would be closed.
+   * The limit on unread replies for a client that also receives push messages. Above it, the
+   * client's commands are paused, but push messages keep arriving. Half of the output buffer is
+   * left for them, because an overflow would close the client.
    */
   static final long BESIDE_MESSAGES_BYTES = Outbox.NORMAL_BYTES_MAX / 2;
 

@@ -21,7 +21,10 @@ record WriteFitness(
     BooleanSupplier isOutOfMemory) {
   private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Returns why this replica could not accept writes as a master, or null if it could. */
+  /**
+   * Returns the reason why this replica would be unable to accept writes after a promotion, or null
+   * if there is none.
+   */
   @Nullable String obstacle() {
     if (diskRefusal.get() != null) {
       return "it cannot write its AOF or RDB file";

@@ -101,8 +101,8 @@ final class Acceptor {
   }
 
   /**
-   * Closes the listening socket. The lock keeps {@link #close} from using the file descriptor
-   * afterwards, when its number may already belong to another socket.
+   * Closes the listening socket. This method is synchronized, so that {@link #close} cannot use the
+   * file descriptor after it is closed. Its number could by then belong to another socket.
    */
   private synchronized void closeListener() {
     closed = true;

@@ -1,8 +1,9 @@
 package dev.millrace.engine.net;
 
 /**
- * Limits the share of time that a speculative optimisation may waste. After each wasted attempt,
- * the optimisation is suspended for a multiple of the time lost.
+ * Suspends an optimisation, such as busy-polling, when it costs time instead of saving it. After
+ * each failed attempt, the optimisation stays off for a multiple of the time that was lost. That
+ * limits the fraction of time that it can waste.
  *
  * <p>Owned by: one event loop.
  */
@@ -12,10 +13,11 @@ final class Backoff {
   private long restUntil;
 
   /**
-   * Creates an instance that allows the optimisation. A single wasted attempt after a long
-   * successful period does not suspend it, so one GC pause or slow command has no effect.
+   * Starts with the optimisation enabled. After a long period without failures, one failed attempt
+   * is tolerated. So a single GC pause or slow command does not suspend the optimisation.
    *
-   * @param lossNanosMax the maximum time that counts as lost for one attempt
+   * @param restPerLoss how long to suspend the optimisation, as a multiple of the time lost
+   * @param lossNanosMax the most time that one attempt is charged
    */
   Backoff(int restPerLoss, long lossNanosMax, long now) {
     this.restPerLoss = restPerLoss;

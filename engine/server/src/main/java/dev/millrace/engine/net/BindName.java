@@ -18,8 +18,8 @@ import java.util.List;
  */
 public record BindName(String text, List<String> all) {
   /**
-   * Returns the addresses that each need a listening socket. The IPv4 and IPv6 wildcards share one
-   * socket.
+   * Returns one address for each listening socket to open. If both the IPv4 and the IPv6 wildcard
+   * are listed, they share one socket.
    */
   public static List<BindName> of(List<String> names) {
     List<BindName> all = entries(names);
@@ -63,8 +63,8 @@ public record BindName(String text, List<String> all) {
   }
 
   /**
-   * Whether this is the IPv6 wildcard and {@code bind} lists no IPv4 address. Millrace then still
-   * accepts IPv4 clients on this socket, whereas Redis would not.
+   * Whether this socket accepts IPv4 clients although {@code bind} lists no IPv4 address. That
+   * happens with the IPv6 wildcard. Redis would accept only IPv6 clients there.
    */
   boolean addsIpv4() {
     return isIpv6Wildcard() && !listsIpv4();
@@ -85,10 +85,12 @@ public record BindName(String text, List<String> all) {
   }
 
   /**
-   * Whether the server may continue after it failed to listen on this address. The address must be
-   * marked as optional. In addition, either this host does not have the address, or an earlier
-   * {@code bind} entry already covers it. If another server holds the port, the failure is never
-   * ignored: clients would reach one server or the other, depending on the address they use.
+   * Whether the server may ignore a failure to listen on this address. Only an optional address may
+   * be skipped, and only in two cases: this host does not have the address, or an earlier {@code
+   * bind} entry already covers it.
+   *
+   * <p>The failure is never ignored if another server holds the port. Clients would then reach
+   * different servers, depending on the address they use.
    */
   public boolean maySkip() {
     if (!text.startsWith("-")) {

@@ -42,23 +42,28 @@ final class CloseNotify {
    */
   static void keepOutputOpen(SSLEngine engine) {
     if (engine instanceof ReferenceCountedOpenSslEngine netty) {
-      // Netty closes both directions when a close_notify arrives, although BoringSSL could keep
-      // writing. There is no option to prevent that. So set the private flag that tells Netty it
-      // has already handled the close_notify.
+      // When a close_notify arrives, Netty closes both directions, although BoringSSL could keep
+      // writing. Netty has no option to turn that off. So set its private flag in advance, which
+      // makes Netty believe that it has already handled the close_notify.
       Netty.RECEIVED_SHUTDOWN.set(netty, true);
     }
   }
 
   /**
-   * Whether a TLS record is an alert, such as close_notify. The caller must treat an alert as the
-   * end of the input, and must not pass it to the engine, which would close the output too. This
-   * detects only TLS 1.2 alerts, because in TLS 1.3 they have the same record type as data.
+   * Whether a TLS record is an alert, such as close_notify. Only TLS 1.2 alerts are detected,
+   * because TLS 1.3 alerts look like data records.
+   *
+   * <p>The caller must treat an alert as the end of the input. It must not pass the alert to the
+   * TLS engine, because the engine would close the output too.
    */
   static boolean isAlert(byte recordType) {
     return recordType == ALERT_RECORD;
   }
 
-  /** Whether BoringSSL has received a close_notify that the unwrap result did not report. */
+  /**
+   * Asks BoringSSL directly whether it has received a close_notify. The result of {@code unwrap}
+   * does not report that after {@link #keepOutputOpen}.
+   */
   static boolean wasReceived(SSLEngine engine) {
     return engine instanceof ReferenceCountedOpenSslEngine netty
         && netty.sslPointer() != 0

@@ -29,7 +29,10 @@ public final class Connection implements ReplySink {
    * The reason why the executor has not yet finished this connection's current batch of requests.
    */
   public enum Wait {
-    /** Waiting for its turn, or for server-side work such as SAVE or disk I/O. */
+    /**
+     * The batch is waiting for the executor to run it, or for server-side work such as SAVE or disk
+     * I/O.
+     */
     SERVER,
 
     /**
@@ -41,8 +44,8 @@ public final class Connection implements ReplySink {
 
     /**
      * A command is waiting for an event that may never occur, such as data for BLPOP or the end of
-     * a client pause. As in Redis, EOF from the client cancels that command and all later ones. The
-     * event loop must keep reading meanwhile, because it sees the EOF only after all earlier data.
+     * a client pause. As in Redis, EOF from the client cancels that command and all later ones. To
+     * notice the EOF, the event loop must keep reading the requests that come before it.
      */
     EVENT
   }
@@ -136,9 +139,9 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Sets whether the client still has to authenticate. Unauthenticated clients have low request
-   * size limits. They get one command per batch, because each command may be the AUTH that lifts
-   * the limits. Call on the executor thread, before returning the batch.
+   * Sets whether the client still has to authenticate. Until it does, low limits apply to the size
+   * of its requests. Its commands are also decoded one at a time, because any of them may be the
+   * AUTH that lifts the limits. Call on the executor thread, before returning the batch.
    */
   public void restricted(boolean mustAuthenticate) {
     restricted = mustAuthenticate;
@@ -177,7 +180,10 @@ public final class Connection implements ReplySink {
     return intake.requests().freeBytes();
   }
 
-  /** The memory occupied by {@link #inputBytes}; may be stale. */
+  /**
+   * The memory used to buffer input that has not been passed to the executor yet. The value may be
+   * stale.
+   */
   public long inputMemoryBytes() {
     return intake.requests().memoryBytes();
   }
@@ -245,8 +251,9 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Runs an action once, when at most {@code bytes} are outstanding or the connection is closed. It
-   * runs either immediately or on the event loop. Only one action may be pending.
+   * Runs an action once, as soon as the unsent output is at most {@code bytes} or the connection is
+   * closed. If that is already so, the action runs immediately. Otherwise it runs later, on the
+   * event loop. Only one action may be pending.
    */
   public void whenBelow(long bytes, Runnable action) {
     Waiter mine = new Waiter(bytes, action);
@@ -267,7 +274,7 @@ public final class Connection implements ReplySink {
 
   /**
    * {@inheritDoc} The data is sent at the next {@link NetworkServer#wakeLoops}, which the executor
-   * calls at the end of each burst. Executor thread.
+   * calls after each burst of commands. Executor thread only.
    */
   @Override
   public void send(
@@ -319,9 +326,9 @@ public final class Connection implements ReplySink {
   public void waitFor(Wait what) {
     if (wait != what) {
       wait = what;
-      // Notify the event loop if it must react to the change. This thread writes "wait" and then
-      // reads the Intake's state. The event loop writes that state and then reads "wait". So if
-      // both change at once, at least one thread sees the other's write.
+      // Notify the event loop if it must react to the change. No change can be missed: this thread
+      // writes "wait" and then reads the Intake's state, while the event loop writes that state and
+      // then reads "wait". So at least one thread sees the other's write.
       if (what != Wait.SERVER && intake.dependsOnWait()) {
         mailbox.run(intake::advance);
       }
@@ -334,8 +341,8 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Closes a client that exceeds its input limit while not reading its replies, and logs the
-   * reason.
+   * Closes this connection because the client has exceeded {@code client-query-buffer-limit} and is
+   * not reading its replies. Logs the reason.
    */
   public void closeForInputLimit() {
     closing = true;

@@ -41,8 +41,7 @@ final class EventLoop {
 
   /** Drains the mailbox, closes the sockets, and waits for the thread to exit. */
   void stop() {
-    // Start the thread even if the network never started, because only the thread closes the
-    // driver.
+    // Only the event loop thread closes the driver, so start that thread if it has never run.
     start();
     mailbox.run(() -> {
       finishing = true;

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs failed TLS handshakes, rate-limited to one line every few seconds with the latest reason and
- * the number of suppressed failures.
+ * Logs failed TLS handshakes, at most one every few seconds. Each line gives the reason for the
+ * latest failure, and the number of earlier failures that were not logged.
  *
  * <p>Threads: any.
  */

@@ -13,7 +13,8 @@ import java.util.function.Consumer;
 /**
  * A thread pool that runs the steps of TLS handshakes. Under overload, it prefers the handshakes
  * that are most likely to complete. Those already in progress run first. Among new handshakes, the
- * newest runs first: in arrival order, every client could time out before its turn.
+ * newest runs first. If they ran in arrival order, every client could time out while waiting in the
+ * queue.
  *
  * <p>The queue holds at most one step per handshake (law L7).
  *
@@ -24,8 +25,8 @@ final class HandshakeThreads {
   static final int STORM_STEPS = 256;
 
   /**
-   * Whether the server has already answered the client in a handshake. Answered handshakes run
-   * first; the order of the constants defines that priority.
+   * Whether the server has sent its first reply in a TLS handshake. The constants are ordered by
+   * rising priority, so answered handshakes run first.
    */
   enum Progress {
     UNANSWERED,
@@ -95,8 +96,8 @@ final class HandshakeThreads {
    */
   Step submit(Progress progress, Consumer<TlsBuffers.Buffer> work) {
     Step step = new Step(progress, work);
-    // Update the load state before adding to the queue. If all queued steps were cancelled, the
-    // queue is empty but the state may still be STORM.
+    // Call load() before adding the step, so that it can see an empty queue and leave the STORM
+    // state. The queue may have become empty unnoticed, if all its steps were cancelled.
     Load _ = load();
     threads.execute(step);
     return step;

@@ -137,7 +137,10 @@ final class Intake implements Endpoint {
     return lastReplyBytes;
   }
 
-  /** Performs all pending work that can proceed. Safe to call at any time. */
+  /**
+   * Makes whatever progress is possible on this connection: reports a connect or disconnect, passes
+   * the next batch to the executor, and pauses or resumes reading. Safe to call at any time.
+   */
   void advance() {
     if (retry != Retry.NONE) {
       return;
@@ -206,8 +209,9 @@ final class Intake implements Endpoint {
     if (now != input) {
       input = now;
     }
-    // Write "input" first and read the wait state second. Connection.waitFor accesses them in the
-    // opposite order, so at least one of the two threads sees the other's change.
+    // Read the wait state only after writing "input". Connection.waitFor, on the executor thread,
+    // writes the wait state and then reads "input". So at least one of the two threads sees the
+    // other's change.
     Wait wait = connection.waitsFor();
     if (now == Input.OVER_LIMIT && wait == Wait.EVENT) {
       closeForInputLimit("behind a blocked or paused command");
@@ -298,7 +302,8 @@ final class Intake implements Endpoint {
 
   void flush() {
     flushPending = false;
-    // Reporting 0 sent bytes runs the afterReplies() actions that have no replies left to wait for.
+    // Run the afterReplies() actions that have no unsent replies before them. Calling sent(0) does
+    // that.
     unsent.sent(0);
     link.send();
   }
@@ -319,8 +324,9 @@ final class Intake implements Endpoint {
     requests.discard();
     if (closing == Closing.NO) {
       closing = Closing.AFTER_REPLIES;
-      // Run this as a mailbox task, because the mailbox flushes the output after its tasks. A
-      // direct call during a socket poll would not be followed by a flush.
+      // The close happens only when the output is next flushed. The mailbox flushes after running
+      // its tasks, so use a task. If we did this directly during a socket poll, no flush would
+      // follow.
       mailbox.run(() -> {
         afterReplies(link::close);
         advance();
@@ -345,7 +351,7 @@ final class Intake implements Endpoint {
   /**
    * Closes the connection for exceeding {@code client-query-buffer-limit}.
    *
-   * @param where text for the log message that says what the requests were waiting for
+   * @param where a phrase for the server log, such as "behind a blocked or paused command"
    */
   void closeForInputLimit(String where) {
     if (!isAborted()) {
@@ -417,8 +423,9 @@ final class Intake implements Endpoint {
       server.forget(connection);
     }
     if (!requests.hasUnfinished() && connection.isOpen()) {
-      // Send what the socket accepts now, and drop the rest. The executor already treats this
-      // client as disconnected, so no output limit would apply to replies that we kept buffered.
+      // Send as much as the socket accepts now, and drop the remaining replies. We must not keep
+      // them buffered: the executor treats this client as disconnected, and no longer enforces its
+      // output limit.
       link.send();
       link.close();
     }

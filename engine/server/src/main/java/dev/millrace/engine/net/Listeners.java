@@ -38,7 +38,7 @@ final class Listeners {
   /**
    * Listens on all given addresses; see {@link NetworkOptions#addresses}.
    *
-   * @throws IOException if one cannot be bound; none stays bound then
+   * @throws IOException if an address cannot be bound. The sockets already opened are then closed
    */
   void listen(List<String> addresses, int port) throws IOException {
     boolean started = false;
@@ -83,10 +83,11 @@ final class Listeners {
   }
 
   /**
-   * Rebinds to new addresses or a new port. A new port is bound before the old one is released; an
-   * unchanged port must be released first.
+   * Starts listening on new addresses or a new port. If the port changes, the new sockets are
+   * opened before the old ones are closed. If it stays the same, the old sockets have to be closed
+   * first.
    *
-   * @throws IOException if an address cannot be bound; the old listeners may then be closed
+   * @throws IOException if an address cannot be bound; the old sockets may already be closed
    */
   void relisten(List<String> addresses, int port) throws IOException {
     if (!tcp.isEmpty() && port == port()) {
@@ -106,7 +107,8 @@ final class Listeners {
    * @param permissions the file mode, as in {@code chmod}; 0 keeps the default
    */
   void listenUnix(Path path, int permissions) throws IOException {
-    // Set before binding, because clients may be accepted immediately.
+    // Set the path before binding. A client may connect immediately, and its address is derived
+    // from the path.
     unixPath = path;
     try {
       UnixSocketFile.removeStale(path);

@@ -172,8 +172,8 @@ final class LoopMailbox {
     for (int i = 0; i < waiting; i++) {
       Intake first = postponed.pollFirst();
       if (first != null && !first.retry()) {
-        // The executor's queue is full, so stop. The failed retry requeued itself at the tail; move
-        // it back to the head.
+        // The executor's queue is full, so stop retrying. The failed retry() has put its connection
+        // at the end of "postponed". Move it back to the front, so that it keeps its turn.
         Intake again = postponed.pollLast();
         if (again != null) {
           postponed.addFirst(again);

@@ -46,9 +46,8 @@ public final class NetworkServer {
   private static final int REFUSAL_DESCRIPTORS = 32;
 
   /**
-   * The maximum number of accepted sockets that may wait for an event loop to pick them up. The
-   * limit on client connections does not cover them yet, so their file descriptors come out of the
-   * reserve.
+   * The maximum number of accepted sockets that may wait for an event loop to pick them up. These
+   * sockets do not count as client connections yet, so they use the reserved file descriptors.
    */
   private static final int UNCOUNTED_MAX = 16;
 
@@ -180,7 +179,11 @@ public final class NetworkServer {
     keepAlive = new KeepAlive(seconds);
   }
 
-  /** Returns a binder that passes each accepted client to {@code begin} on its event loop. */
+  /**
+   * Returns a factory for listening sockets. Each accepted client is assigned to an event loop.
+   *
+   * @param begin called on that event loop with the new client's socket
+   */
   Listeners.Binder binder(BooleanSupplier hasRoom, BiConsumer<Link, LoopMailbox> begin) {
     return (address, ipv6Only) ->
         Acceptor.start(
@@ -287,7 +290,10 @@ public final class NetworkServer {
     return connectionsMax - connections.size();
   }
 
-  /** The number of connections not yet reported to the executor as disconnected. */
+  /**
+   * The number of client connections. A closed connection counts until the executor has been
+   * notified.
+   */
   public int connectionCount() {
     return connections.size();
   }

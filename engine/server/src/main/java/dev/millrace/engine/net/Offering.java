@@ -20,50 +20,51 @@ import java.util.function.LongSupplier;
  */
 final class Offering {
   /**
-   * Normally the executor is woken at the end of a socket poll. It is woken earlier once the queued
-   * requests and their expected replies reach this size; see also {@link #pendingCommandsMax}. A
-   * reply is expected to be as large as the client's previous one.
+   * The size at which queued requests wake the executor early, before the event loop has finished
+   * polling its sockets. The size includes the expected replies, each estimated from the client's
+   * previous reply. See also {@link #pendingCommandsMax}.
    */
   private static final int PENDING_BYTES_MAX = 64 * 1024;
 
   /**
-   * The event loop lends its CPU core to the executor only if at most this many commands are
-   * queued. Running more commands would take longer than waking another core.
+   * The most commands that the executor is asked to run on the event loop's CPU core. Running more
+   * would take longer than waking the executor on another core.
    */
   static final int COMMANDS_ON_THIS_CORE = 63;
 
   /**
-   * After a socket poll that found many commands, the event loop does not lend its CPU core for
-   * this long. Even under heavy load, some polls find few commands, and each of them would
-   * otherwise pull the executor off its own core.
+   * How long the event loop stops lending its CPU core to the executor after a socket poll has
+   * found many commands. Even under heavy load, some polls find only a few commands. Without this
+   * pause, each such poll would move the executor away from its own core.
    */
   static final long AFTER_LARGE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
-   * The event loop expects to get its CPU core back within this time after lending it to the
-   * executor. Any extra time counts as lost. The value is roughly the cost of not lending: one
-   * round trip between two cores on a virtual machine.
+   * How long the executor may keep a CPU core that the event loop has lent to it. Any extra time is
+   * reported to the {@link Backoff} as lost. The value is roughly what lending saves: one round
+   * trip between two cores on a virtual machine.
    */
   private static final long LOAN_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   /**
-   * If the event loop gets its CPU core back late, it stops lending the core for this many times
-   * the delay. So it loses at most 0.5 % of its time to such delays.
+   * If the event loop lends its CPU core and gets it back 1 ms late, it stops lending for this many
+   * milliseconds. Such delays therefore take at most 0.5 % of the loop's time.
    */
   private static final int REST_PER_LOSS = 200;
 
   /**
-   * The most time that counts as lost when the event loop gets its CPU core back late. It equals
-   * the time slice that Linux gives another process on that core.
+   * If the event loop gets its CPU core back late, at most this much of the delay counts toward the
+   * {@link Backoff}. The value is the time slice that Linux would give another process on that
+   * core.
    */
   private static final long LOSS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(3);
 
   private final Environment environment;
 
   /**
-   * Once this many commands are queued, the executor is woken without waiting for the end of the
-   * socket poll. That helps only if the executor has its own core, so the number is much higher on
-   * one or two cores.
+   * The number of queued commands that wakes the executor early, before the event loop has finished
+   * polling its sockets. Waking early helps only if the executor has a core of its own, so the
+   * number is much higher on machines with one or two cores.
    */
   private final int pendingCommandsMax;
 
@@ -143,8 +144,8 @@ final class Offering {
     rate.polled(firstRequestAt, clientsInPoll);
     long nanos = pollNanos.getAsLong();
     boolean isLarge = pendingCommands > COMMANDS_ON_THIS_CORE || largePollAt == firstRequestAt;
-    // Do not busy-poll for a deep pipeline or a large value. Sleeping and being woken is cheaper
-    // then.
+    // Do not busy-poll after receiving a deep pipeline or a large value. For such requests, it is
+    // cheaper to sleep and be woken.
     boolean polls =
         !isLarge && rate.areFewAndQuick(nanos) && polling.begin(firstRequestAt, now + nanos);
     if (polls) {
@@ -178,7 +179,10 @@ final class Offering {
     polling.replied(environment.nanoTime());
   }
 
-  /** Whether the loop must stay awake, because it has batches to hand over or is busy-polling. */
+  /**
+   * Whether the event loop must not sleep. True if it is busy-polling, or still has to wake the
+   * executor for queued batches.
+   */
   boolean staysAwake() {
     if (clientsInPoll > 0) {
       return true;

@@ -22,8 +22,8 @@ final class PeerTimeLimit {
   }
 
   /**
-   * Records that a client sent its next handshake messages after the server had waited {@code
-   * waitedNanos}. A long wait extends the timeout for all clients.
+   * Records how long a client took to respond during its TLS handshake. A slow response temporarily
+   * extends the handshake timeout for all clients.
    */
   void progressed(long waitedNanos, long nowNanos) {
     if (waitedNanos >= SLOW_NANOS) {

@@ -25,9 +25,9 @@ final class Polling {
     FOR_REPLY,
     FOR_REQUEST,
     /**
-     * The event loop gave up polling before the executor replied. The time until the reply arrives
-     * also counts as lost, because polling may have caused the delay: the executor may have yielded
-     * its core while it polled.
+     * The event loop has stopped busy-polling, and the executor has still not replied. The rest of
+     * the wait also counts as time lost to polling. The reason is that the executor yields its core
+     * while it polls, and may be late because it had to wait to get the core back.
      */
     REPLY_LATE
   }
@@ -41,7 +41,10 @@ final class Polling {
     backoff = new Backoff(REST_PER_LOSS, LOSS_NANOS_MAX, now);
   }
 
-  /** Called when a request arrives; returns whether to poll until the deadline. */
+  /**
+   * Called when a request arrives. Starts busy-polling until the deadline, unless polling is
+   * suspended. Returns whether it started.
+   */
   boolean begin(long now, long deadline) {
     replied(now);
     state = backoff.isResting(now) ? State.OFF : State.FOR_REPLY;

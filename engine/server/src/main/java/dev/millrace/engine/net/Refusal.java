@@ -21,7 +21,10 @@ final class Refusal implements Endpoint {
         "-DENIED protected mode: the default user has no password, so only local clients"
             + " are accepted. Set requirepass (or set a password with ACL SETUSER default), or"
             + " run CONFIG SET protected-mode no if the network is trusted.\r\n"),
-    /** Sends no error, because a TLS client cannot read one before its handshake. */
+    /**
+     * The TLS handshake could not be started. No error is sent, because the client could not read
+     * it.
+     */
     NO_HANDSHAKE("");
 
     private final MemorySegment reply;

@@ -6,11 +6,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch of one connection's commands for the executor. The executor returns it by passing it to
- * {@link dev.millrace.engine.protocol.ReplyWriter#flush}; until then the connection submits no
- * other batch.
+ * A batch of commands from one connection. The event loop passes the batch to the executor, and the
+ * executor gives it back through {@link dev.millrace.engine.protocol.ReplyWriter#flush}. Until
+ * then, the connection submits no other batch.
  *
- * <p>Owned by: its event loop, or the executor from {@link RequestSink#offer} until it is returned.
+ * <p>Owned by: the executor from {@link RequestSink#offer} until it gives the batch back; otherwise
+ * the event loop.
  */
 public final class RequestBatch extends RequestBuffer {
   private @Nullable Connection connection;

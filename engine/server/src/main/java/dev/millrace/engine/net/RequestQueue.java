@@ -28,7 +28,9 @@ final class RequestQueue {
   /** Read-ahead data is copied into a batch in pieces of this size. */
   private static final int PIECE_BYTES = 32 * 1024;
 
-  /** The number of pieces copied before yielding to other connections. */
+  /**
+   * How many pieces of read-ahead data {@link #refill} copies before other connections get a turn.
+   */
   private static final int PIECES_AT_ONCE = 32;
 
   private static final Logger LOG = LoggerFactory.getLogger(RequestQueue.class);
@@ -36,9 +38,8 @@ final class RequestQueue {
   private enum Decoding {
     CURRENT,
     /**
-     * Decoding is paused until the executor has run the current batch. The client is
-     * unauthenticated, so low request size limits apply, but that batch may be the AUTH that lifts
-     * them.
+     * Decoding is paused until the executor has run the previous command of this unauthenticated
+     * client. If that command is a successful AUTH, higher size limits apply to the next request.
      */
     POSTPONED,
     /** Input is ignored, because of a protocol error or because the connection is closing. */
@@ -101,7 +102,9 @@ final class RequestQueue {
     into.receive(address, bytes);
   }
 
-  /** Decodes the buffered input; only one command at a time for an unauthenticated client. */
+  /**
+   * Decodes the buffered input. For an unauthenticated client, decodes only one command at a time.
+   */
   private void decode() {
     RequestBatch in = filling;
     if (in == null || decoding == Decoding.STOPPED) {
@@ -119,7 +122,8 @@ final class RequestQueue {
     if (error != null) {
       stopAt(error);
     } else if (in.count() == 0 && decoder.consumed() > 0) {
-      // Only empty lines were consumed. Release the batch, but keep any partial command after them.
+      // The decoder found only empty lines. Release this batch, and move any incomplete command to
+      // a new one.
       filling = null;
       carryTail(in);
       mailbox.giveBatch(in);
@@ -184,7 +188,10 @@ final class RequestQueue {
     }
   }
 
-  /** Whether a batch is in flight or read-ahead data remains. */
+  /**
+   * Whether the executor still holds a batch, or the read-ahead buffer still holds undecoded
+   * requests.
+   */
   boolean hasUnfinished() {
     return inFlight != null || !ahead.isEmpty();
   }
@@ -199,8 +206,9 @@ final class RequestQueue {
     }
   }
 
-  // The getters below may be called from any thread, but their results are approximate. While they
-  // read the batch being filled, it may move on to the executor or be reused by another connection.
+  // The getters below may be called from any thread, but their results are approximate. The batch
+  // that they read may at the same moment be passed to the executor, or be reused by another
+  // connection.
 
   /** The number of bytes queued behind the in-flight batch. */
   long bytes() {

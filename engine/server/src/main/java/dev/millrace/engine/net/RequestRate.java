@@ -42,8 +42,8 @@ final class RequestRate {
 
   /**
    * Whether busy-polling is worthwhile: few clients are active, and the next request is likely to
-   * arrive within {@code nanos}. The measured interval between requests may be twice that long,
-   * because busy-polling roughly halves it.
+   * arrive within {@code nanos}. Busy-polling roughly halves the interval between requests, so a
+   * measured interval of up to twice that time qualifies.
    */
   boolean areFewAndQuick(long nanos) {
     return betweenArrivals < 2 * nanos

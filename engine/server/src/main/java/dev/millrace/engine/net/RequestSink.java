@@ -1,12 +1,12 @@
 package dev.millrace.engine.net;
 
 /**
- * Carries events from the event loops to the executor, normally through a ring. Each method is
- * called on the connection's event loop and must not block. A false result means the sink is full:
- * the loop stops reading that connection and retries soon.
+ * Carries events from the event loops to the executor, normally through a ring buffer. Each method
+ * is called on the connection's event loop and must not block. A method returns false if the buffer
+ * is full. The loop then stops reading that connection, and soon retries the call.
  *
- * <p>The order per connection is: {@link #connected} once, batches one at a time, and finally
- * {@link #disconnected} once.
+ * <p>For each connection, {@link #connected} comes first, then its batches one at a time, and
+ * finally {@link #disconnected}. The connect and the disconnect are each reported once.
  */
 public interface RequestSink {
   /** Delivers commands, a protocol error that ends the connection, or both. */

@@ -54,8 +54,8 @@ final class TlsEntrance implements AutoCloseable {
   }
 
   /**
-   * If file descriptors have run out, frees one for a new client by aborting the slowest handshake.
-   * Clients have priority over handshakes.
+   * Makes room for a new plain-text client if file descriptors have run out. Such a client has
+   * priority over unfinished TLS handshakes, so this method aborts the slowest handshake.
    */
   void yieldDescriptor() {
     if (handshakes.size() >= server.freeDescriptors()) {
@@ -84,7 +84,10 @@ final class TlsEntrance implements AutoCloseable {
     socket.begin(link);
   }
 
-  /** Called when the peer has sent enough for the server to respond. */
+  /**
+   * Called when the client has sent its next handshake messages. Reports how long it took to the
+   * {@link PeerTimeLimit}.
+   */
   void progressed(TlsLink link) {
     long now = System.nanoTime();
     timeLimit.progressed(link.peerClock.waitedNanos(now), now);

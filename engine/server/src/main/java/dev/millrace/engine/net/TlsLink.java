@@ -71,7 +71,7 @@ final class TlsLink implements Link, Endpoint {
     }
     if (inputEnded && progress == Progress.UNANSWERED) {
       // The client hung up before our first reply, so it cannot complete the handshake. Fail now,
-      // and save the CPU time for signing that reply.
+      // instead of spending CPU time on signing that reply.
       fail(HandshakeFailures.HUNG_UP);
       return;
     }

@@ -88,10 +88,9 @@ final class TlsRecords {
   boolean step(Buffer scratch) throws SSLException {
     boolean progressed = false;
     while (true) {
-      // After each call that made progress, call the engine once with no input. BoringSSL reports
-      // that the handshake has finished only on the following call. If that call had input, it
-      // would also decrypt the client's first request, which must not happen during a handshake
-      // step.
+      // BoringSSL reports the end of the handshake one unwrap() call late. If that later call had
+      // input, it would also decrypt the client's first request, which must not happen during a
+      // handshake step. So after each call that made progress, make one call without input.
       SSLEngineResult result = unwrap(progressed ? 0 : stepEnd, scratch);
       if (result.getStatus() == Status.CLOSED) {
         throw new SSLException(HandshakeFailures.HUNG_UP);

@@ -80,8 +80,8 @@ final class UnixSocketFile {
   }
 
   /**
-   * Deletes the socket file if it still has our inode. Call before closing the socket, because the
-   * inode number can be reused after that.
+   * Deletes the socket file, unless its inode shows that it has been replaced. Call this before
+   * closing the socket, because another file could then get the same inode number.
    */
   void deleteIfOurs() throws IOException {
     if (Objects.equals(inode, inodeAt(path))) {

@@ -33,12 +33,13 @@ public final class CopiedLog {
   /**
    * Returns the manifest with up to two additions.
    *
-   * <p>The {@link StockBarrier} is added if Redis would load the AOF incorrectly. It makes Redis
-   * refuse the manifest.
+   * <p>If Redis would load the AOF incorrectly, this method adds the {@link StockBarrier}, which
+   * makes Redis refuse the manifest.
    *
-   * <p>An empty final segment is added if the last segment contains a suspicious run of zeros. A
-   * copied AOF has no checksum metadata, so startup would suspect those zeros of being corruption.
-   * The empty segment tells startup that the segment before it was fsynced.
+   * <p>If the last segment contains a run of zeros that looks like corruption, this method adds an
+   * empty segment after it. A copied AOF has no checksum metadata, so a starting server could not
+   * verify those zeros. But it trusts a segment that has a successor, because such a segment has
+   * been fsynced.
    */
   public static Manifest completed(SegmentStore store, Manifest listed) throws IOException {
     CopiedLog log = new CopiedLog();

@@ -32,9 +32,10 @@ public final class KeyPrefixes {
   private static final boolean[] SEPARATORS = setOf(":|{}");
 
   /**
-   * The separators for key names that contain none of {@link #SEPARATORS}. These characters also
-   * occur inside IDs, such as UUIDs, so we cannot tell where an ID ends. Everything from the first
-   * ID on therefore becomes one {@code *}.
+   * Fallback separators, used for key names that contain none of the {@link #SEPARATORS}. These
+   * characters also occur inside IDs such as UUIDs, so we cannot tell where an ID ends. Everything
+   * from the first ID on therefore becomes one {@code *}: {@code user-7-cart} is counted as {@code
+   * user-*}.
    */
   private static final boolean[] WEAK_SEPARATORS = setOf("/._-#");
 
@@ -54,8 +55,8 @@ public final class KeyPrefixes {
     long visits;
 
     /**
-     * True once this node has had too many children. From then on, a name part that has no child
-     * node yet is counted as {@code *}.
+     * True once this node has reached its limit on children. From then on, new name parts at this
+     * position are counted under {@code *} instead of getting their own node.
      */
     boolean folded;
 
@@ -92,9 +93,9 @@ public final class KeyPrefixes {
       node.visits++;
       int end = find(weak ? WEAK_SEPARATORS : SEPARATORS, from, kept);
       if (end == kept) {
-        // This is the last part of the name. Such parts go under a separate node, so that they do
-        // not count toward this node's limit on children. Otherwise many keys like user:ada would
-        // exceed that limit, and turn the pattern user:stats:* into user:*:*.
+        // This is the last part of the name. Store it under a separate node, so that it does not
+        // count toward this node's limit on children. Otherwise keys such as user:ada and user:bob
+        // would use up the limit of "user:", and the pattern user:stats:* would become user:*:*.
         Node ends = ends(node);
         Node last = kept == length ? word(ends, from, end, end) : null;
         return sumsOf(last != null ? last : ends);
@@ -191,8 +192,10 @@ public final class KeyPrefixes {
   }
 
   /**
-   * Reduces a node's children by merging them into the wildcard {@code *}. A child keeps its own
-   * name only if at least {@code keptVisits} keys have passed through it and it has IDs below it.
+   * Merges a node's children into the wildcard {@code *}. A child is spared if it is a common
+   * prefix of IDs, such as {@code stats} in {@code user:stats:7}.
+   *
+   * @param keptVisits how many keys must have passed through a child for it to be spared
    */
   private void fold(Node node, long keptVisits) {
     node.folded = true;
@@ -236,8 +239,9 @@ public final class KeyPrefixes {
       add(from, sumsOf(into));
     }
     from.children.forEach((label, child) -> adopt(into, label, child));
-    // One subtree may have counted a name part under its own name, while the other counted it under
-    // *. The count under that name would now be too low, so merge the named parts into * as well.
+    // One subtree may have counted "cart" by name, while the other has already merged it into *.
+    // The combined count for "cart" would then be too low. So merge the named parts into * here
+    // too.
     if (from.folded || into.folded || into.children.size() > WORDS_MAX) {
       fold(into, Long.MAX_VALUE);
     }

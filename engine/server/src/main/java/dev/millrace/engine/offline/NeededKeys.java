@@ -40,7 +40,10 @@ final class NeededKeys {
   private static final Set<String> ON_ALL =
       Set.of("select", "flushall", "flushdb", "swapdb", "function", "script");
 
-  /** A multi-key command. {@code keys} is empty if it can access undeclared keys. */
+  /**
+   * A command that makes keys depend on each other. An empty key list means that the command may
+   * access any key.
+   */
   private record Link(long offset, List<ByteBuffer> keys) {}
 
   @FunctionalInterface
@@ -119,7 +122,10 @@ final class NeededKeys {
     return command.fullName().startsWith("eval") || command.fullName().startsWith("fcall");
   }
 
-  /** Whether restoring the selected keys requires this key's value at the given offset. */
+  /**
+   * Whether we need to know the value that this key had at the given offset, in order to restore
+   * the selected keys.
+   */
   boolean isNeeded(long address, int length, long offset) {
     return offset <= allNeededUpTo
         || selected.matches(address, length)
@@ -169,8 +175,8 @@ final class NeededKeys {
 
   private boolean isNeeded(Request request, long offset) {
     if (request.command() instanceof Command command) {
-      // This skips MULTI and EXEC. They are not needed, because the replay never stops in the
-      // middle of a transaction.
+      // The result is false for MULTI and EXEC. They can be skipped, because the replay never stops
+      // in the middle of a transaction.
       return ON_ALL.contains(command.fullName())
           || usesUndeclaredKeys(command, request)
           || KeyFinder.find(command.called(request), request, 0).stream()

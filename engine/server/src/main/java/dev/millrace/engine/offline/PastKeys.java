@@ -27,8 +27,8 @@ import java.util.Set;
  */
 public final class PastKeys implements AutoCloseable {
   /**
-   * The number of databases to create. It is generous, because an AOF does not record how many its
-   * server had.
+   * The number of databases to create. The number is high, because an AOF does not record its
+   * server's {@code databases} setting.
    */
   private static final String DATABASES = "1000";
 
@@ -180,8 +180,8 @@ public final class PastKeys implements AutoCloseable {
   }
 
   /**
-   * The names of unknown commands that were skipped, because none of their arguments is a key
-   * needed for the rebuild.
+   * The names of the unknown commands that were skipped. An unknown command is skipped if none of
+   * its arguments names a key that is needed to rebuild the selected keys.
    */
   public Set<String> skippedCommands() {
     return skippedCommands;

@@ -34,8 +34,9 @@ public final class StreamWrites implements AutoCloseable {
   private long offset;
   private int database = UNKNOWN_DATABASE;
 
-  // The last key found, which has not been reported yet. A key's share of the command's bytes
-  // extends up to the next key, so that each key of an MSET gets the bytes of its own value.
+  // The latest key found in the current command. It is reported only when the next key or the end
+  // of the command is reached, because it is charged all bytes up to there. In MSET, for example,
+  // each key is charged its own value.
   private int pendingKey;
   private long pendingAddress;
 
@@ -59,7 +60,7 @@ public final class StreamWrites implements AutoCloseable {
    * Creates a decoder.
    *
    * @param start the offset of the first input byte, which must begin a command
-   * @param from the offset at which reporting begins
+   * @param from commands that start before this offset are decoded, but not passed to the visitor
    */
   public StreamWrites(CommandTable commands, long start, long from, Visitor visitor) {
     this.decoder = new StreamDecoder(commands);

@@ -33,10 +33,11 @@ public interface OwnCommands {
   byte[] answer(List<byte[]> command);
 
   /**
-   * Runs commands received from another master during a slot migration, in order, on database 0.
-   * Only the sending master decides whether a key has expired. Stops at the first failure.
+   * Runs the commands that another master has sent during a slot migration. They run in order on
+   * database 0, until one fails. No key counts as expired while they run, because the sending
+   * master decides that.
    *
-   * @param commands resolved by {@link #lookup}
+   * @param commands the commands, with their names already resolved by {@link #lookup}
    * @return the failed command and its error; null if all succeeded
    */
   @Nullable String runOfMaster(RequestBuffer commands, JsonDialect dialect);
@@ -48,8 +49,8 @@ public interface OwnCommands {
   @Nullable String refusal(String command);
 
   /**
-   * Makes a cluster node serve matching requests itself instead of redirecting them, regardless of
-   * their hash slot.
+   * Exempts the requests that match the predicate from cluster redirection. This node serves them
+   * itself, whatever their hash slot.
    */
   void answerLocally(BiPredicate<Request, Command> requests);
 

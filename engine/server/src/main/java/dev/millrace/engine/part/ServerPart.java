@@ -56,8 +56,9 @@ public interface ServerPart {
   default void joinShard(ShardRole role) {}
 
   /**
-   * Called after {@link #settle}, once any existing AOF is open and before retention deletes old
-   * segments. A plugin that needs old AOF data must register that need here.
+   * Called after {@link #settle}, once any existing AOF is open. No old AOF segments have been
+   * deleted yet. A plugin that still needs some of them must protect them from deletion in this
+   * method.
    */
   default void recovered() {}
 
@@ -67,8 +68,8 @@ public interface ServerPart {
   }
 
   /**
-   * Returns the plugin's write commands, bound to a separate dataset. They are used to rebuild an
-   * earlier state by replaying the AOF.
+   * Returns instances of the plugin's write commands that work on the given dataset instead of the
+   * live one. The server uses them when it replays the AOF to rebuild an earlier state.
    */
   default List<CommandGroup> commandsOn(SharedParts another) {
     return List.of();

@@ -23,8 +23,8 @@ public interface ShardRole {
   void follow(ReplicaOf leader);
 
   /**
-   * Returns a string that identifies this node. The leader passes that string to {@link #invite}
-   * and {@link #isReplica}.
+   * Returns a string that identifies this node. On the leader, {@link #invite} and {@link
+   * #isReplica} take such a string to name a follower.
    */
   String describe();
 
@@ -37,13 +37,14 @@ public interface ShardRole {
   void invite(String follower, List<String> hosts);
 
   /**
-   * Called on the leader: whether the given follower may take over the leader's hash slots. Always
-   * true if the leader has no slots.
+   * Whether the given follower may take over this node's hash slots. Always true if this node has
+   * no slots. Called on the leader.
    */
   boolean isReplica(String follower);
 
   /**
-   * The slots that clients have read on this replica since the last call, encoded as one argument.
+   * Returns the hash slots that clients have read on this replica since the last call. They are
+   * encoded as one string, which can be sent as a command argument.
    */
   String takeSlotsRead();
 

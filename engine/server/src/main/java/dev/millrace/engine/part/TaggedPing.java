@@ -19,8 +19,11 @@ public final class TaggedPing {
   }
 
   /**
-   * Wraps the PING handler, for {@link ServerPart#around}. The receiver gets each PING with this
-   * tag from the master or the AOF. PINGs from clients never reach it.
+   * Returns a PING handler for {@link ServerPart#around} that also passes tagged PINGs to a
+   * callback.
+   *
+   * @param receiver called for each PING that has this tag and comes from the master or the AOF;
+   *     never called for a client's PING
    */
   public CommandHandler around(CommandHandler ping, Consumer<Call> receiver) {
     return call -> {

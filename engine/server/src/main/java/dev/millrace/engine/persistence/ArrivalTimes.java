@@ -20,7 +20,10 @@ public final class ArrivalTimes {
   private long grain = GRAIN_MILLIS;
   private long grainBegan = Long.MIN_VALUE;
 
-  /** Restores the times recorded in the AOF; data after the last record counts as arriving now. */
+  /**
+   * Creates an instance from the arrival times stored in the AOF's metadata. Any data after the
+   * last stored time is treated as if it had just arrived.
+   */
   public static ArrivalTimes of(List<OffsetTime> known, long end, long now) {
     ArrivalTimes times = new ArrivalTimes();
     for (OffsetTime one : known) {

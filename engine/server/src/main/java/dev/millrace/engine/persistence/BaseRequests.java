@@ -32,16 +32,16 @@ public final class BaseRequests implements Slice {
     /** A promoted replica's dataset does not match its AOF, so the AOF must be recreated. */
     PROMOTION,
     /**
-     * The AOF must be recreated after an I/O error. If only replicas need it, the new AOF is kept
-     * in memory.
+     * The AOF must be recreated after an I/O error. If the AOF exists only to serve replicas, the
+     * new one is kept in memory.
      */
     FAILURE,
     FIRST_BASE,
     REPAIR,
     GROWTH,
     /**
-     * Requested by {@code BGREWRITEAOF} or a shutdown. Without a persistent AOF, a standalone base
-     * snapshot is written.
+     * {@code BGREWRITEAOF} or a shutdown has asked for a base snapshot. If the server has no
+     * persistent AOF, the snapshot is written as a standalone AOF, to which nothing is appended.
      */
     COMMAND,
     FULL_SYNC
@@ -50,8 +50,8 @@ public final class BaseRequests implements Slice {
   private static final Set<Cause> FOR_BASE = EnumSet.range(Cause.FIRST_BASE, Cause.FULL_SYNC);
 
   /**
-   * The causes for which the server makes a request on its own. After a failure, such requests wait
-   * for the retry delay. A request with any other cause ends that delay.
+   * The causes that the server detects by itself. After a failed attempt, requests with these
+   * causes wait before they are retried. A request with any other cause cancels that wait.
    */
   private static final Set<Cause> AUTOMATIC = EnumSet.range(Cause.FAILURE, Cause.GROWTH);
 
@@ -161,8 +161,10 @@ public final class BaseRequests implements Slice {
   }
 
   /**
-   * Called when {@code appendonly} is turned off. Drops the requests for a persistent AOF, and
-   * returns whether a running base snapshot was cancelled.
+   * Called when {@code appendonly} is turned off. Drops the requests for a persistent AOF. Also
+   * cancels a running base snapshot, unless a replica is waiting for it.
+   *
+   * @return whether a snapshot was cancelled
    */
   boolean appendonlyOff() {
     queue.removeAll(EnumSet.of(Cause.APPENDONLY, Cause.FIRST_BASE, Cause.COMMAND));
@@ -174,7 +176,7 @@ public final class BaseRequests implements Slice {
     isClosed = true;
   }
 
-  /** Whether {@code appendonly} was turned on and its AOF has not started yet. */
+  /** Whether {@code appendonly} was turned on, but the persistent AOF has not been created yet. */
   boolean isStartingForRestart() {
     return has(Cause.APPENDONLY);
   }
@@ -253,8 +255,8 @@ public final class BaseRequests implements Slice {
 
   private void replaceLog(boolean mayRetry) {
     if (has(Cause.FAILURE) && !keeper.isNeededByClients()) {
-      // The disk is failing, but this AOF only serves replicas. Replace it with an AOF in memory,
-      // because the disk would otherwise soon stall client writes.
+      // The disk is failing, and would soon stall client writes. This AOF exists only to serve
+      // replicas, so replace it with one in memory.
       if (mayRetry || !disk.require().isInMemory()) {
         maker.start(Purpose.REPLICAS, "its disk is failing", this::ended);
       }
@@ -283,16 +285,17 @@ public final class BaseRequests implements Slice {
   }
 
   /**
-   * Called after an attempt to recreate a failed AOF. Starts the retry delay even if the attempt
-   * succeeded. The new AOF may fail at once, and must not be recreated in a tight loop.
+   * Called after an attempt to recreate a failed AOF. Delays the next attempt even if this one
+   * succeeded. The new AOF may fail at once, and would otherwise be recreated in a tight loop.
    */
   private void recoveryEnded(Result result) {
     ended(result != Result.FAILED && has(Cause.PROMOTION));
   }
 
   /**
-   * Whether this server was promoted a second time while the AOF for the first promotion was being
-   * written. That AOF then has an outdated replication history, and must be recreated again.
+   * Whether the AOF that was just recreated for a promotion is already outdated. That happens if
+   * the server was promoted again while the AOF was being written. The AOF then has an old
+   * replication ID, and must be recreated once more.
    */
   private boolean isPromotedAgain() {
     return dataset.position.history().validUpTo(disk.require().history().id()) < 0;
@@ -344,8 +347,8 @@ public final class BaseRequests implements Slice {
 
     @Override
     public void failed(String reason) {
-      // Wait before the next attempt, unless a promotion has cancelled this snapshot. After a
-      // promotion the AOF must be recreated at once, because client writes are blocked until then.
+      // Delay the next attempt, unless this snapshot was cancelled by a promotion. A promoted
+      // server must recreate its AOF at once, because it blocks client writes until it has done so.
       if (!has(Cause.PROMOTION)) {
         retry.start(monotonicMillis.getAsLong());
       }

@@ -11,8 +11,8 @@ package dev.millrace.engine.persistence;
  */
 record BaseRule(long percentage, long minBytes) {
   /**
-   * When disk space is low, a rewrite is worthwhile only if it frees enough. The segments that it
-   * replaces must be larger than the expected snapshot size divided by this number.
+   * When disk space is low, the AOF is rewritten early only if that frees enough space: the
+   * segments must exceed 1/{@value} of the expected size of the new snapshot.
    */
   private static final int LEAST_PART = 8;
 
@@ -36,9 +36,9 @@ record BaseRule(long percentage, long minBytes) {
         && (totalBytes - rewrittenBytes) * 100 >= percentage * Math.max(1, rewrittenBytes)) {
       return true;
     }
-    // Rewrite early if disk space is running low, while a new snapshot still fits next to the old
-    // one. Clients keep writing during the rewrite. So start once the space that the new snapshot
-    // would leave free is less than twice the size of the current segments.
+    // If disk space is running low, rewrite early, while a new snapshot still fits next to the old
+    // one. Clients keep writing during the rewrite, so leave a margin: start once the free space
+    // after the new snapshot would be less than twice the size of the current segments.
     long nextBaseBytes = Math.min(totalBytes, datasetBytes);
     long leftBytes = roomBytes - nextBaseBytes;
     return leftBytes > 0 && leftBytes < 2 * logBytes && logBytes > nextBaseBytes / LEAST_PART;

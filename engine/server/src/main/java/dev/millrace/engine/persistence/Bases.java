@@ -154,10 +154,9 @@ public final class Bases {
   }
 
   /**
-   * Returns the database that the replication stream had selected when the base snapshot at this
-   * offset was taken. This is known only for the latest snapshot that this process took. For any
-   * other, the result is {@link #UNKNOWN_DATABASE}, and the caller must read the number from the
-   * RDB file.
+   * Returns the database that was selected in the replication stream at a base snapshot's offset.
+   * This class remembers it only for the latest snapshot that it took. For any other offset, it
+   * returns {@link #UNKNOWN_DATABASE}, and the caller must read the database from the RDB file.
    */
   public int databaseAt(long offset) {
     RdbHeader.ReplicationPoint point = lastPoint;
@@ -212,10 +211,11 @@ public final class Bases {
   }
 
   /**
-   * Writes the dataset to memory, for full syncs only. No snapshot may be running.
+   * Starts a snapshot that is written to memory instead of a file, and serves only full syncs. Call
+   * this only while no other snapshot is running.
    *
-   * @param offset the dataset's offset
-   * @return the database selected in the stream at that offset
+   * @param offset the dataset's replication offset
+   * @return the database selected in the replication stream at that offset
    */
   public int takeInMemory(MemoryBase into, long offset, Consumer<SnapshotOutcome> whenEnded) {
     RdbHeader says = header.apply(offset);
@@ -249,9 +249,10 @@ public final class Bases {
   }
 
   /**
-   * Cancels the running base snapshot, unless a replica is waiting for it.
+   * Cancels the running base snapshot, unless a replica is waiting for it. Does not wait for the
+   * snapshot to stop.
    *
-   * @return whether a snapshot was cancelled; it ends asynchronously
+   * @return whether a snapshot was cancelled
    */
   public boolean giveUp() {
     if (!isUnderWay() || listeners.stream().anyMatch(Listener::isForReplica)) {
@@ -312,14 +313,17 @@ public final class Bases {
   }
 
   /**
-   * Creates an empty RDB labelled with the offset, for a replica that wants only the replication
-   * stream.
+   * Creates an empty RDB with the given replication offset in its header. It is sent to a replica
+   * that wants only the replication stream.
    */
   public byte[] ofNoKeys(long offset) {
     return withoutKeys(offset, List.of());
   }
 
-  /** Creates an RDB labelled with the offset that holds the function libraries but no keys. */
+  /**
+   * Creates an RDB that holds the function libraries but no keys, with the given replication offset
+   * in its header.
+   */
   public byte[] ofFunctions(long offset) {
     return withoutKeys(offset, snapshots.libraries());
   }

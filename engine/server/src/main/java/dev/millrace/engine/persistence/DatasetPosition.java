@@ -23,8 +23,8 @@ public final class DatasetPosition {
     int appliedDatabase();
 
     /**
-     * Whether the applied offset is at an AOF segment boundary, or at the end of the stream, where
-     * a new segment can start.
+     * Whether an AOF segment can start at the applied offset. True at the boundary between two
+     * segments, and at the end of the replication stream.
      */
     boolean isAtSegmentEnd();
   }
@@ -75,7 +75,10 @@ public final class DatasetPosition {
     return delayed != null;
   }
 
-  /** Whether the dataset matches the end of the stream and is not delayed. */
+  /**
+   * Whether this server is not a delayed replica, and its dataset reflects the whole replication
+   * stream.
+   */
   boolean isAtEnd() {
     return mayBeSaved() && !isDelayed();
   }
@@ -89,15 +92,18 @@ public final class DatasetPosition {
   }
 
   /**
-   * Whether a base snapshot may be taken now. The dataset must match its replication offset. Also,
-   * a new AOF segment must start at the snapshot's offset, so a delayed replica has to be at the
-   * end of a segment.
+   * Whether a base snapshot may be taken now. True if the dataset matches its replication offset,
+   * and an AOF segment can start at that offset. A delayed replica meets the second condition only
+   * when it has applied a segment to its end.
    */
   public boolean mayTakeBase() {
     return mayBeSaved() && (delayed == null || delayed.isAtSegmentEnd());
   }
 
-  /** Ends the segment at the dataset's offset, and returns that offset. */
+  /**
+   * Makes sure that an AOF segment ends at the dataset's offset, and returns that offset. A delayed
+   * replica that is behind must already be at the end of a segment.
+   */
   long cut() {
     return offset() == stream.offset() ? stream.roll() : offset();
   }

@@ -89,10 +89,11 @@ public final class DigestsAtOffset {
   }
 
   /**
-   * Requests a digest.
+   * Requests a digest of the dataset at a replication offset.
    *
-   * @param offset at or after the dataset's current offset
-   * @param part the digest partition whose keys should also be listed; -1 for none
+   * @param offset must not be below the dataset's current offset
+   * @param part a digest divides the keys into parts; this is the part whose keys should also be
+   *     listed, or -1 for none
    */
   public void request(long offset, int part, Listener listener) {
     // First drop the requests that no client is waiting for any more. The queue then holds at most

@@ -19,17 +19,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the current AOF and its writer ({@link Journal}), and forwards replication stream events
- * from the ring buffer to that writer. With {@code appendonly no}, there is no AOF until the first
- * replica needs one; the events are consumed regardless.
+ * Holds the current AOF and its writer, the {@link Journal}. This class takes the replication
+ * stream's events from the ring buffer and forwards them to the writer. With {@code appendonly no},
+ * there is no AOF until the first replica needs one. Until then, the events are dropped.
  *
  * <p>Threads: the thread that starts the AOF calls {@link #open}. The event handler methods run on
  * the journal thread. Any thread may call the other methods.
  */
 public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   /**
-   * How long the journal thread sleeps while no AOF is being written. It then only has to keep the
-   * event ring from filling up.
+   * How long the journal thread sleeps while no AOF is being written. The thread still has to wake
+   * up and discard events, so that the ring buffer does not fill up.
    */
   private static final long IDLE_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -54,7 +54,11 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   private @Nullable Pace pace;
   private long writingNapNanos;
 
-  /** Creates the holder without an AOF. {@code durableListener} is notified after each fsync. */
+  /**
+   * Creates an instance that has no AOF yet.
+   *
+   * @param durableListener notified after each fsync
+   */
   public DiskLog(Environment environment, Backlog backlog, DurableListener durableListener) {
     this.environment = environment;
     this.backlog = backlog;
@@ -75,8 +79,10 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Sets the {@link Pace} that controls the journal thread's sleep, and the sleep time between AOF
-   * writes.
+   * Sets how the journal thread sleeps.
+   *
+   * @param threadPace controls the thread's sleep time
+   * @param napNanos how long the thread sleeps between AOF writes
    */
   synchronized void pacedBy(Pace threadPace, long napNanos) {
     pace = threadPace;
@@ -116,9 +122,9 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Remembers changed replication IDs, so that the next {@link Journal} can record them when it
-   * starts. A running journal learns of the change from an event, but one that starts later would
-   * miss that event.
+   * Stores new replication IDs for the next AOF writer ({@link Journal}), which records them when
+   * it starts. A running writer learns of new IDs from an event in the ring buffer, but a writer
+   * that starts later would miss that event.
    */
   void historyOfNextJournal(@Nullable ReplicationHistory history) {
     historyOfNextJournal = history;
@@ -133,8 +139,8 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Forgets which segment Redis would load incorrectly ({@link #misreadAt}). Called when the
-   * replication stream restarts at a different offset, which makes the recorded offset meaningless.
+   * Clears the offset recorded by {@link #misreadAt}. Called when the replication stream restarts
+   * at a different offset, because the recorded one then has no meaning.
    */
   void forgetMisread() {
     misread = Manifest.NOT_MISREAD;
@@ -240,9 +246,9 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Returns the current AOF writer. First passes on the values that were set by {@link #misreadAt}
-   * and {@link #historyOfNextJournal(ReplicationHistory)}, so that they get persisted. Journal
-   * thread only.
+   * Returns the current AOF writer. Before that, hands the AOF any state that it still has to
+   * persist: the offset from {@link #misreadAt}, and the replication IDs from {@link
+   * #historyOfNextJournal(ReplicationHistory)}. Journal thread only.
    */
   private @Nullable Journal prepared() {
     Journal writer = journal;

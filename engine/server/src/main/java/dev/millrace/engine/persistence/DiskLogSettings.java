@@ -34,7 +34,10 @@ public final class DiskLogSettings {
     };
   }
 
-  /** The durability that a write must reach before its reply is sent. */
+  /**
+   * Returns when the reply to a write may be sent: at once, after the AOF write, or after the
+   * fsync.
+   */
   static ReplyGate.Until repliesWait(PersistenceSettings settings) {
     if (fsync(settings) == FsyncPolicy.ALWAYS) {
       return ReplyGate.Until.DURABLE;

@@ -33,8 +33,9 @@ final class DiskPressure implements BackPressure {
     long appendedOffset();
 
     /**
-     * The offset up to which writes survive a process crash; {@code Long.MAX_VALUE} if a restart
-     * would not load the AOF anyway.
+     * The offset up to which the AOF has been written, so that the data survives a process crash.
+     * Returns {@code Long.MAX_VALUE} if a restart would not load the AOF, because there is then
+     * nothing to wait for.
      */
     long writtenOffset();
 
@@ -49,8 +50,9 @@ final class DiskPressure implements BackPressure {
     boolean hasRoom();
 
     /**
-     * Sets whether clients are stalled, waiting for the disk. While they are, the AOF writer writes
-     * without delay, and wakes the executor after each write so that the clients can resume.
+     * Tells the AOF writer whether clients are waiting for the disk. While they are, the writer
+     * does not sleep between writes. It also wakes the executor after each write, so that the
+     * clients can resume.
      */
     void awaitWrites(boolean awaited);
   }

@@ -34,7 +34,10 @@ final class DiskWatch implements Periodic {
   private final Alarm slowFsync = new Alarm();
   private final Alarm stall = new Alarm();
 
-  /** A condition that is logged when it begins, at most once in {@value #WARN_AGAIN_MILLIS} ms. */
+  /**
+   * Tracks one disk problem, such as a slow fsync. Counts how often the problem begins, and allows
+   * one warning every {@value #WARN_AGAIN_MILLIS} ms.
+   */
   private static final class Alarm {
     boolean on;
     long count;

@@ -277,7 +277,10 @@ final class ScriptCalls implements AutoCloseable {
     script.slot = Math.max(slot, script.slot);
   }
 
-  /** Whether a NOSCRIPT command is a non-blocking server or connection command. */
+  /**
+   * Whether the command belongs to the "server" or "connection" group and cannot block. Called for
+   * commands that have the NOSCRIPT flag.
+   */
   private static boolean answersAtOnce(Command command) {
     return switch (command.group()) {
       case "connection", "server" -> !command.has(CommandFlag.BLOCKING);

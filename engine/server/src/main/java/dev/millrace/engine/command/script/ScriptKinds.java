@@ -6,8 +6,9 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Maps a script's declared flags to a dummy command with the equivalent WRITE, DENYOOM and STALE
- * flags. The checks that decide whether a command may run can then be applied to scripts.
+ * Represents a script as a dummy command, so that the usual checks for commands can decide whether
+ * the script may run. The dummy command gets its WRITE, DENYOOM and STALE flags from the flags that
+ * the script declares.
  *
  * <p>Immutable and thread-safe.
  */
@@ -55,9 +56,9 @@ final class ScriptKinds {
   }
 
   /**
-   * Returns the dummy command for a script without a shebang line. It has no flags, so a stale
-   * replica can reject the script up front. The checks for writes and memory run later, on each
-   * command that the script calls.
+   * Returns the dummy command for a script without a shebang line. The command lacks the STALE
+   * flag, so a stale replica can reject the script before it starts. The command also lacks WRITE
+   * and DENYOOM, because those checks run later, on each command that the script calls.
    */
   static Command ofSilent() {
     return KINDS[0];

@@ -75,7 +75,10 @@ final class ScriptRun {
     this.startNanos = environment.nanoTime();
   }
 
-  /** Whether killing the script would leave it or its transaction partially applied. */
+  /**
+   * Whether the script has written data or runs inside a transaction. Killing it would then leave
+   * the work half done.
+   */
   boolean mustFinish() {
     return wrote || caller.isExecuting();
   }

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: executor thread.
  */
 public interface ScriptRunner {
-  /** The error if server state (memory, disk, replicas) currently rejects the command, or null. */
+  /**
+   * Returns an error if the server cannot accept the command now, for example for lack of memory,
+   * disk space or replicas. Otherwise returns null.
+   */
   @Nullable String refusal(Command command);
 
   /** The ACL error if the script's caller may not run the command, or null. */

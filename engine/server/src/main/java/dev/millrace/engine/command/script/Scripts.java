@@ -178,7 +178,10 @@ public final class Scripts implements AutoCloseable {
     return script != null && Memory.equalIgnoreCase(sha, length, script.shaBytes) ? script : null;
   }
 
-  /** Packs 16 hex digits of either case into 64 bits, interleaving the two halves. */
+  /**
+   * Computes a script's lookup key from the first 16 hex digits of its SHA-1, ignoring case. Each
+   * argument holds 8 ASCII digits, and the result interleaves their values.
+   */
   private static long prefix(long firstDigits, long nextDigits) {
     return values(firstDigits) << 4 | values(nextDigits);
   }

@@ -36,7 +36,10 @@ public final class SetCommands implements CommandGroup {
     return Command.named(name).group("set").categories("set").summary(summary);
   }
 
-  /** A key argument described by the command's second key spec. */
+  /**
+   * Describes a key argument for COMMAND DOCS. The argument refers to the command's second key
+   * spec.
+   */
   static Argument second(String name) {
     return new Argument(name, "key", "", 1, "", List.of(), List.of());
   }

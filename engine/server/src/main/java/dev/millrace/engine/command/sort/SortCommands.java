@@ -305,7 +305,10 @@ public final class SortCommands implements CommandGroup {
     }
   }
 
-  /** Computes each element's sort key; returns false if a numeric key is not a number. */
+  /**
+   * Computes each element's sort key. Returns false if the sort is numeric and a sort key cannot be
+   * parsed as a number.
+   */
   private boolean weigh(Call call) {
     boolean sound = true;
     for (int i = 0; i < sorter.size(); i++) {

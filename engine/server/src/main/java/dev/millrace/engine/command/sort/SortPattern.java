@@ -104,9 +104,9 @@ final class SortPattern {
   }
 
   /**
-   * Looks up a hash field. An expired field is deleted, not just skipped. Replicas run SORT STORE
-   * themselves, and without the replicated deletion they would still find the field and store a
-   * different result.
+   * Looks up a hash field. If the field has expired, this method deletes it, and the deletion is
+   * replicated. Just skipping the field would not be enough: replicas run SORT STORE themselves, so
+   * they would still find the field and store a different result.
    */
   private boolean findField(Call call, long entry, long field, int length, Element value) {
     long left = entry;

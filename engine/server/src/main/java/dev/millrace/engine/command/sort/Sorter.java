@@ -104,8 +104,8 @@ final class Sorter {
   }
 
   private boolean weighByNumber(int i, long address, int bytes) {
-    // Matches strtod with an end-pointer check: an empty string is 0, and a NUL byte ends the
-    // input.
+    // Parse the text as C's strtod would: an empty string is 0, and a NUL byte ends the text. The
+    // number must extend to that end.
     int end = 0;
     while (end < bytes && Memory.getByte(address + end) != 0) {
       end++;

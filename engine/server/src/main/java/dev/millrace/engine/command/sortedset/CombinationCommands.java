@@ -226,8 +226,8 @@ final class CombinationCommands implements CommandGroup {
     result.begin(how == How.UNION ? sources[0].size : 0);
     switch (how) {
       case UNION -> {
-        // The order of the inputs determines the summation order, which affects floating-point
-        // rounding of the scores.
+        // Process the inputs from smallest to largest. The order matters, because adding the scores
+        // in another order could round them differently.
         sortBySize();
         for (Source source : sources) {
           source.forEach((member, score) -> unite(member, weighted(score, source)));

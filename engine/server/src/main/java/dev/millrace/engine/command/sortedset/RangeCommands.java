@@ -176,8 +176,9 @@ final class RangeCommands implements CommandGroup {
     long entry = keys.find(call, 2);
     long members = entry == 0 ? 0 : begin(entry);
     stored.begin(members);
-    // Redis knows the result's size in advance only for a rank range. Do the same, because the
-    // expected size decides whether a score of -0 is stored as 0.
+    // Pass an expected size only for a rank range, because only then does Redis know the size in
+    // advance. Clients can see the difference: the expected size decides whether a score of -0 is
+    // stored as 0.
     long expected = by == null || by == By.RANK ? members : 0;
     for (long i = 0; i < members; i++) {
       stored.addToGrowing(cursor.score(), cursor.member(), expected);

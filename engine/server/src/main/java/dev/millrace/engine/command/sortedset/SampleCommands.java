@@ -135,7 +135,8 @@ final class SampleCommands implements CommandGroup {
   }
 
   /**
-   * Draws random ranks until enough are distinct. Collisions are rare because the sample is sparse.
+   * Replies with members at random ranks, and draws again if a rank has already been used. Such
+   * repeats are rare, because the sample is much smaller than the set.
    */
   private void drawRanks(ReplyWriter reply, long entry, long size, int wanted, boolean withScores) {
     LongSet drawn = new LongSet(wanted);
@@ -207,7 +208,8 @@ final class SampleCommands implements CommandGroup {
     if (!scan.showsValues()) {
       return;
     }
-    // A listpack stores integral scores as integers, which ZSCAN prints with all their digits.
+    // A listpack stores a whole-number score as an integer. ZSCAN prints such a score as an integer
+    // too, never in exponent notation.
     if (scansListpack && SortedSetType.isKeptAsNumber(score)) {
       reply.bulkInteger((long) score);
     } else {

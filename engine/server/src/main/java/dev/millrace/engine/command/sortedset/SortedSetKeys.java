@@ -64,7 +64,7 @@ public final class SortedSetKeys {
   /**
    * Parses an argument as a double.
    *
-   * @throws CommandError {@code otherwise} if it is malformed, NaN or out of range
+   * @throws CommandError the given error, if the argument is malformed, NaN or out of range
    */
   public double real(Call call, int argument, CommandError otherwise) {
     long address = call.address(argument);
@@ -85,10 +85,10 @@ public final class SortedSetKeys {
   }
 
   /**
-   * Parses a score bound as leniently as Redis: leading whitespace is allowed, an empty string is
-   * zero, and anything after a NUL byte is ignored.
+   * Parses the minimum or maximum of a score range, as leniently as Redis does. Leading whitespace
+   * is allowed, an empty string is zero, and anything after a NUL byte is ignored.
    *
-   * @throws CommandError {@code otherwise} if it is not a number
+   * @throws CommandError the given error, if the text is not a number
    */
   double rangeEnd(long address, int length, CommandError otherwise) {
     parser.parse(address, length);
@@ -100,8 +100,8 @@ public final class SortedSetKeys {
   }
 
   /**
-   * Removes a rank range. If it covers all members, deletes the key, whose memory is freed
-   * incrementally.
+   * Removes the members in a range of ranks. If the range covers the whole sorted set, deletes the
+   * key instead, so that its memory can be freed incrementally.
    *
    * @param event the keyspace event for the removal
    */

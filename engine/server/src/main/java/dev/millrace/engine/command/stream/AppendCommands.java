@@ -242,9 +242,8 @@ final class AppendCommands implements CommandGroup {
   }
 
   /**
-   * Trims the stream and returns the number of entries removed. A command with an option newer than
-   * Redis 7.0 cannot be propagated as it is, so this method then propagates the trim in a form that
-   * Redis 7.0 accepts.
+   * Trims the stream and returns the number of entries removed. If the command has an option that
+   * Redis 7.0 lacks, this method also propagates the trim in a form that Redis 7.0 accepts.
    */
   private long runTrim(Call call, long stream) {
     if (options.references() != References.KEEPREF) {

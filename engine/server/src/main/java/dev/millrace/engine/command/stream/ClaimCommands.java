@@ -271,7 +271,10 @@ final class ClaimCommands implements CommandGroup {
     }
   }
 
-  /** Whether this XCLAIM comes from a master or an AOF and stands for an XNACK. */
+  /**
+   * Whether this XCLAIM is really a replicated XNACK. XNACK is sent to replicas and the AOF as an
+   * XCLAIM with an empty consumer name and a special delivery time.
+   */
   private static boolean isRelease(Call call, long atMillis) {
     return StreamPending.isReleaseRank(atMillis)
         && call.length(CONSUMER) == 0
@@ -342,7 +345,8 @@ final class ClaimCommands implements CommandGroup {
   }
 
   /**
-   * Claims entries starting at {@link #id}, and collects the claimed and the deleted IDs.
+   * Claims pending entries for XAUTOCLAIM, starting at {@link #id}. Collects two lists of IDs: the
+   * claimed entries, and the pending entries that no longer exist in the stream.
    *
    * @return the pending entry at which the next call should resume, or 0
    */

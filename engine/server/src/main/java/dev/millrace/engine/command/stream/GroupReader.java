@@ -70,8 +70,8 @@ final class GroupReader {
       boolean history) {
     long before = StreamGroup.consumers(group);
     long consumer = consumer(call, options, key, stream, group, history);
-    // Count the read as a change to the dataset. Since Redis 7.4 there is an exception: rereading
-    // pending entries counts only if it has created the consumer.
+    // Count the read as a change to the dataset. Since Redis 7.4, a read of the consumer's own
+    // pending entries is an exception: it counts only if the consumer had to be created.
     call.changed(history && !call.repliesAsRedis70() ? StreamGroup.consumers(group) - before : 1);
     if (history) {
       history(call, stream, group, consumer, from, count);
@@ -92,7 +92,10 @@ final class GroupReader {
     return groups.indexed(stream, group);
   }
 
-  /** The earliest time at which CLAIM can find an idle entry; Long.MAX_VALUE without CLAIM. */
+  /**
+   * Returns the earliest time at which {@code XREADGROUP CLAIM} could find an entry to claim.
+   * Returns Long.MAX_VALUE if the read has no CLAIM option.
+   */
   long claimDueMillis(Call call, ReadOptions options, long stream, long group) {
     return options.claims()
         ? idle.dueMillis(stream, group, options.claimIdleMillis(), call.nowMillis())
@@ -100,8 +103,8 @@ final class GroupReader {
   }
 
   /**
-   * Creates the consumer, or updates its seen time, after a read that found no entries. Redis does
-   * this since 7.2.
+   * Called after a read that found no entries. Like Redis 7.2 and later, still creates the consumer
+   * or updates its seen-time.
    */
   void attempted(Call call, ReadOptions options, int key, long stream, long group) {
     long before = StreamGroup.consumers(group);
@@ -186,7 +189,8 @@ final class GroupReader {
       }
       written++;
       if (!options.noAck()) {
-        // The entry may already be pending, because the group's last ID can be lowered.
+        // The entry may already be pending: XGROUP SETID can move the group back, so that entries
+        // are delivered again.
         long pending = groups.findPending(stream, group, millis, sequence);
         if (pending == 0) {
           pending = groups.createPending(stream, group, millis, sequence);

@@ -34,9 +34,11 @@ final class IdleEntries {
   }
 
   /**
-   * Updates the idle-time index after XSETID has lowered the stream's last ID. Pending entries that
-   * were deleted from the stream may have been dropped from that index. Those above the new last ID
-   * are put back, because XADD can reuse their IDs and so make them claimable again.
+   * Called after XSETID has lowered the stream's last ID. Puts the pending entries above that ID
+   * back into the idle-time index.
+   *
+   * <p>Those entries no longer exist in the stream, so a read may have dropped them from the index.
+   * But XADD can now reuse their IDs, which would make them claimable again.
    */
   static void lastIdLowered(StreamGroups groups, long stream) {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
@@ -46,9 +48,9 @@ final class IdleEntries {
   }
 
   /**
-   * Returns the earliest time at which a pending entry can have been idle long enough to be
-   * claimed. If there is no candidate yet, assumes that an entry is delivered in the next
-   * millisecond.
+   * Returns the time at which the longest-idle pending entry becomes claimable. If there is no such
+   * entry, returns the time at which an entry delivered in the next millisecond would become
+   * claimable.
    */
   long dueMillis(long stream, long group, long idleMillis, long nowMillis) {
     position = 0;

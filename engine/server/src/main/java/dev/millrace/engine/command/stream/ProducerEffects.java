@@ -32,8 +32,8 @@ final class ProducerEffects {
   }
 
   /**
-   * Applies the idempotent producer update that an XACK on the {@link ReservedGroup} encodes.
-   * Ignores any other XACK.
+   * Decodes and applies a change to the {@code XADD IDMP} state, which is replicated as an XACK on
+   * the {@link ReservedGroup}. Ignores any other XACK.
    */
   static void apply(Call call, StreamType type, long entry, StreamId id) {
     StreamProducers producers = type.producers();

@@ -56,8 +56,8 @@ final class ReadCommands implements CommandGroup {
   private long[] group = new long[8];
 
   /**
-   * The earliest time at which a pending entry can be idle long enough to be claimed. It is set
-   * when {@code XREADGROUP CLAIM} finds nothing to return.
+   * The earliest time at which a pending entry could become claimable. Set when {@code XREADGROUP
+   * CLAIM} finds nothing to return.
    */
   private long claimDueMillis;
 

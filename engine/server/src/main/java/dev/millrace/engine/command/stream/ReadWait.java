@@ -8,8 +8,9 @@ import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * A client blocked in XREAD. Stores the start IDs, with {@code $} resolved at blocking time, and
- * replies from the streams that have newer entries.
+ * A client blocked in XREAD. For each stream, this class stores the ID to read after; {@code $} is
+ * replaced by the stream's last ID when the client blocks. The client gets its reply once a stream
+ * has newer entries.
  *
  * <p>Owned by: executor thread.
  */
@@ -75,7 +76,10 @@ final class ReadWait implements KeyAttempt {
     return from.compareTo(millis[i], sequence[i]) > 0;
   }
 
-  /** Sets {@code id} to the stream's newest ID, which decides whether a blocked reader wakes up. */
+  /**
+   * Sets {@code id} to the stream's newest ID. A blocked client wakes up once that ID is greater
+   * than the ID it is reading after.
+   */
   static void newest(Call call, StreamType type, long stream, StreamId id) {
     if (call.repliesAsRedis70()) {
       // Redis 7.0 uses the last generated ID, even if that entry has been deleted.
@@ -95,7 +99,11 @@ final class ReadWait implements KeyAttempt {
     return entry == 0 ? 0 : StreamType.of(entry);
   }
 
-  /** The exclusive end index of the keys to serve. Redis 7.0 serves only the first ready key. */
+  /**
+   * Returns the argument index after the last key to read when a blocked client wakes up. Redis 7.0
+   * reads only the first stream that has new entries. Later versions also read the remaining
+   * streams.
+   */
   static int endOfKeys(Call call, ReadOptions options, int firstReady) {
     return call.repliesAsRedis70() ? firstReady + 1 : options.firstKey() + options.streams();
   }

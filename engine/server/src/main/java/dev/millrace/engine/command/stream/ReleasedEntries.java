@@ -20,7 +20,10 @@ final class ReleasedEntries {
 
   private ReleasedEntries() {}
 
-  /** Whether an entry is omitted when a client lists a consumer's pending entries. */
+  /**
+   * Whether to leave an entry out when a client lists a consumer's pending entries. Entries
+   * released by XNACK are left out, unless the server replies as Redis 7.0.
+   */
   static boolean isHidden(Call call, long pending) {
     return StreamPending.isReleased(pending) && !call.repliesAsRedis70();
   }
@@ -49,10 +52,11 @@ final class ReleasedEntries {
   }
 
   /**
-   * Implements XGROUP DELCONSUMER for the consumer with the empty name. That consumer also stores
-   * the entries released by XNACK, which must stay pending. A Redis 7.0 replica would drop them if
-   * it ran DELCONSUMER. So this method instead propagates one XACK for each of the consumer's other
-   * pending entries.
+   * Implements XGROUP DELCONSUMER for the consumer with the empty name. This consumer is special:
+   * besides its own pending entries, it stores those released by XNACK, which must stay pending.
+   *
+   * <p>DELCONSUMER itself is not propagated, because a Redis 7.0 replica would drop the released
+   * entries too. Instead, this method propagates one XACK for each of the consumer's own entries.
    */
   static void deleteConsumer(
       Call call, int key, StreamGroups groups, long stream, long group, long consumer) {
@@ -75,9 +79,10 @@ final class ReleasedEntries {
   }
 
   /**
-   * Propagates the XNACK of an entry that was deleted from the stream. The usual XCLAIM would drop
-   * the entry from the pending list, so an XACK on the {@link ReservedGroup} is sent instead. Redis
-   * and Valkey ignore that XACK and leave the entry with its last consumer.
+   * Propagates XNACK for a pending entry that no longer exists in the stream. XNACK is normally
+   * propagated as XCLAIM, but XCLAIM would drop such an entry from the pending list. So this method
+   * sends an XACK on the {@link ReservedGroup} instead. Redis and Valkey ignore that XACK, and
+   * leave the entry with its last consumer.
    */
   static void propagateDeleted(Call call, long group, long pending) {
     ReservedGroup.effect(call, ReservedGroup.RELEASE, 4)
@@ -88,7 +93,8 @@ final class ReleasedEntries {
   }
 
   /**
-   * Applies the release that {@link #propagateDeleted} encoded as an XACK. Ignores any other XACK.
+   * Releases a pending entry if this XACK is an XNACK encoded by {@link #propagateDeleted}. Ignores
+   * any other XACK.
    */
   static void apply(Call call, StreamType type, long entry, StreamId id) {
     if (!ReservedGroup.isEffect(call, RELEASE, 4)) {

@@ -83,9 +83,9 @@ final class Removal {
   }
 
   /**
-   * Trims the stream with the DELREF or ACKED option. A Redis master sends its replicas the trim
-   * command, not the result. To end up with the same entries, this method must stop at the same
-   * listpack node as Redis does.
+   * Trims the stream with the DELREF or ACKED option. The trim must stop at the same listpack node
+   * as it would in Redis. A Redis master replicates the trim command itself, so a Millrace replica
+   * would otherwise end up with different entries.
    *
    * @return the number of entries removed
    */
@@ -101,17 +101,19 @@ final class Removal {
     type.entriesDeleted(stream);
     StreamEffects.trimmed(call, KEY, left);
     if (call.client().isMasterOrInternal()) {
-      // Deleting single entries raised the max deleted ID. Restore it, because a trim in Redis
-      // leaves it unchanged.
+      // Restore the stream's max-deleted-entry-id. select() may have raised it by deleting entries
+      // one by one, but a trim in Redis leaves it unchanged.
       StreamHead.deleted(stream, deletedMillis, deletedSequence);
     }
     return before - left;
   }
 
   /**
-   * Decides which entries to remove, and returns the stream's length without them. The caller trims
-   * to that length, which can only remove entries from the front. So if an entry must be kept, this
-   * method itself deletes the removable entries that follow it.
+   * Decides which entries to remove, and returns how many will remain. The caller then trims the
+   * stream to that length.
+   *
+   * <p>Trimming removes entries only from the front, so it cannot get past an entry that must be
+   * kept. This method therefore deletes the removable entries after such an entry one by one.
    */
   private long select(Call call, long stream, TrimOptions options) {
     long before = StreamHead.length(stream);

@@ -43,8 +43,9 @@ public final class ReservedGroup {
   }
 
   /**
-   * Whether this XACK encodes a replicated change of the given kind. It must come from a master or
-   * the AOF, name the reserved consumer group, and have the expected number of arguments.
+   * Whether this XACK encodes a replicated change of the given kind. True if the XACK comes from a
+   * master or the AOF, names the reserved consumer group, and has the expected keyword and number
+   * of arguments.
    */
   static boolean isEffect(Call call, byte[] kind, int arguments) {
     return call.client().isMasterOrInternal()

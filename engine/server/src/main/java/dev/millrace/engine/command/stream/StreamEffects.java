@@ -68,9 +68,9 @@ final class StreamEffects {
   }
 
   /**
-   * Propagates the group's read position as XGROUP SETID. XSETID can make the entries-read counter
-   * overflow. An overflowed counter is sent as unknown, because replicas would otherwise reject the
-   * command.
+   * Propagates the consumer group's read position as XGROUP SETID. If the entries-read counter has
+   * overflowed, which can happen after XSETID, it is sent as "unknown". Replicas would reject the
+   * overflowed value.
    */
   static void advanced(Call call, int key, long group) {
     call.effect(7)

@@ -6,9 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the longest common subsequence of two strings by dynamic programming, keeping only one
- * row of the table. For backtracking, one bit per cell records which neighbour was longer. That is
- * 1/32 of the memory of Redis's table, which uses four bytes per cell.
+ * Computes the longest common subsequence (LCS) of two strings by dynamic programming. Only one row
+ * of the table of lengths is kept. To reconstruct the LCS, this class also stores one bit per cell,
+ * which says which neighbouring cell had the longer LCS. Redis stores four bytes per cell, 32 times
+ * as much.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,10 +23,11 @@ final class LongestCommonSubsequence implements AutoCloseable {
   private final int length;
 
   /**
-   * Computes the length and, if {@code withPath}, the backtracking table.
+   * Computes the length of the LCS. If {@code withPath} is true, also stores the bits needed to
+   * reconstruct the LCS.
    *
-   * <p>The caller must bound the product of the lengths, so that the shorter string fits in an
-   * array.
+   * <p>The shorter string must fit in a Java array. The caller must ensure that by limiting the
+   * product of the two lengths.
    */
   LongestCommonSubsequence(long a, long aLength, long b, long bLength, boolean withPath) {
     this.a = a;
@@ -74,9 +76,9 @@ final class LongestCommonSubsequence implements AutoCloseable {
           row[c] = diagonal + 1;
         } else {
           row[c] = Math.max(above, left);
-          // Set the cell's bit if dropping the last byte of string a leaves a longer LCS than
-          // dropping that of string b. The LCS without a's last byte is in the cell to the left if
-          // rowOverA is true, and otherwise in the cell above.
+          // Set the cell's bit if LCS(i - 1, j) is longer than LCS(i, j - 1), where i and j are
+          // prefix lengths of a and b. If rowOverA is true, LCS(i - 1, j) is the cell to the left;
+          // otherwise it is the cell above.
           if (bits != null && (rowOverA ? left > above : above > left)) {
             mark(bits, cell);
           }

@@ -26,8 +26,9 @@ import java.util.List;
 /**
  * Commands that set whole values: SET, SETNX, SETEX, PSETEX, GETSET, MSET, MSETNX.
  *
- * <p>A TTL is always propagated as {@code SET key value PXAT milliseconds}, because replicas and
- * recovery apply the command later. For a comparison such as IFEQ, only the outcome is propagated.
+ * <p>A TTL is always propagated as an absolute time, {@code SET key value PXAT milliseconds}.
+ * Replicas and recovery apply the command later, so a relative TTL would end too late. A SET with a
+ * comparison such as IFEQ is propagated without the comparison, and only if it succeeded.
  *
  * <p>Owned by: executor thread.
  */

@@ -105,9 +105,9 @@ final class StringOptions {
     for (int i = from; i < call.argc(); i++) {
       Expiry kind = kind(call, i);
       if (kind != Expiry.NONE) {
-        // A client may repeat an expiry option, but not mix different ones. A master may mix them,
-        // because it rewrites only the last one: MSETEX with "EX 1 EX 2" arrives as "EX 1 PXAT
-        // ...".
+        // A client may repeat an expiry option, but not mix different ones. Replicated commands are
+        // exempt, because a master converts only the last expiry option to PXAT. For example,
+        // MSETEX with "EX 1 EX 2" arrives as "EX 1 PXAT ...".
         boolean free =
             expiry == Expiry.NONE || expiry == kind || call.client().isMasterOrInternal();
         if (!free || keepsExpiry || persists || i + 1 == call.argc()) {

@@ -17,8 +17,8 @@ public interface BaseResumer {
    * Starts receiving a base snapshot, either from its first byte or from where an earlier transfer
    * stopped.
    *
-   * @param id the replication ID under which replication continues after the snapshot. The snapshot
-   *     may have been first announced under a different ID
+   * @param id the master's current replication ID, which we use after the sync. It may differ from
+   *     the ID of the earlier transfer
    */
   MasterLink.Copy copy(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException;

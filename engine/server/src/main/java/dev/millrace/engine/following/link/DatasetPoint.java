@@ -6,10 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The replication ID and offset of the dataset that a master is about to send. Also implements the
- * replica side of the RDB channel handshake; {@code RdbChannels} is the master side.
+ * The replication ID and offset of the dataset that a master is about to send.
  *
- * @param offset the offset of the first stream byte after the dataset
+ * <p>If the RDB comes over a second connection (the RDB channel), this class also performs the
+ * replica's part of that handshake. {@code RdbChannels} has the master's part.
+ *
+ * @param offset the offset at which the replication stream continues after the dataset
  */
 record DatasetPoint(ReplicationId id, long offset) {
   private static final Pattern FULLRESYNC =
@@ -28,10 +30,11 @@ record DatasetPoint(ReplicationId id, long offset) {
   }
 
   /**
-   * Requests the RDB on the second connection. The replication stream then arrives on the first.
+   * Starts a full sync over two connections. The RDB will arrive on the second connection, and the
+   * replication stream on the first.
    *
    * @param invitation the master's reply to PSYNC on the first connection
-   * @param listeningPort our port, for the master's reports
+   * @param listeningPort our port, which the master shows when it lists its replicas
    */
   static DatasetPoint askedFor(
       MasterConnection first, MasterConnection second, String invitation, int listeningPort)
@@ -43,7 +46,8 @@ record DatasetPoint(ReplicationId id, long offset) {
     if (words.length != 2) {
       throw new IOException("the master replied to PSYNC with " + invitation);
     }
-    // Without this capability, the master would write the RDB to disk first to learn its length.
+    // Announce that we accept an RDB of unknown length. Otherwise the master would first write the
+    // RDB to disk to learn its length.
     require(second, "+", "REPLCONF", "capa", "eof");
     require(second, "+", "REPLCONF", "rdb-channel", "1", "main-ch-client-id", words[1]);
     return announcedBy(second.ask("PSYNC", "?", "-1"));

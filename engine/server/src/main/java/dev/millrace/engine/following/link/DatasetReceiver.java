@@ -54,8 +54,8 @@ final class DatasetReceiver {
   }
 
   /**
-   * The retry delay, with exponential backoff because each failed full sync costs the master a
-   * snapshot.
+   * Returns how long to wait before reconnecting. The delay grows exponentially while RDBs keep
+   * failing to load, because each attempt costs the master a snapshot.
    */
   long retryMillis(long usualMillis) {
     return usualMillis << Math.clamp(unloadableInARow - 1, 0, DOUBLINGS_MAX);
@@ -107,9 +107,9 @@ final class DatasetReceiver {
     try (MasterLink.Copy copy = resumer.copy(link, point.id(), start)) {
       RdbPayload payload = RdbPayload.announcedBy(from.line(), from, _ -> heard.run());
       try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-        // The master omits the payload's length only if the payload is compressed. We cannot look
-        // for zstd's magic bytes instead, because a resumed transfer starts in the middle of the
-        // RDB, where any bytes can occur.
+        // A payload without a length is compressed; the master always sends the length otherwise.
+        // We cannot detect compression by zstd's magic bytes, because a resumed transfer starts in
+        // the middle of the RDB, where any bytes can occur.
         ReadableByteChannel plain = payload.bytes() < 0 ? decoded : payload;
         copy.receive(new BaseInput(plain, start, this::progressed));
         copy.install();

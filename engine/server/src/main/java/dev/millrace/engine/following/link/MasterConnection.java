@@ -205,10 +205,7 @@ public final class MasterConnection implements AutoCloseable {
     return fields;
   }
 
-  /**
-   * What the master replied, usually an error, the last time that {@link #askForText} did not get a
-   * bulk string.
-   */
+  /** The last unexpected reply that {@link #askForText} received, usually an error. */
   String lastRefusal() {
     return lastRefusal;
   }
@@ -247,7 +244,8 @@ public final class MasterConnection implements AutoCloseable {
   /**
    * Sends a command that returns an array of short strings.
    *
-   * @throws IOException on an I/O error or any other reply, which the message includes
+   * @throws IOException on an I/O error, or if the reply is not such an array; the message then
+   *     quotes the reply
    */
   public List<String> askForWords(String... words) throws IOException {
     String head = ask(words);

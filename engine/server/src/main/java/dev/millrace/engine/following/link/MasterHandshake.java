@@ -64,10 +64,10 @@ final class MasterHandshake {
   }
 
   /**
-   * Tells the master that this replica is Valkey 9.0, because a Valkey master does not send hashes
-   * with expiring fields to older versions. A Redis master replies with an error, which is
-   * harmless. {@code capa millrace} tells a Millrace master to send its own format instead of
-   * Valkey's.
+   * Claims that this replica is Valkey 9.0, because a Valkey master does not send hashes with
+   * expiring fields to older versions. A Redis master replies with an error, which is harmless. The
+   * command also includes {@code capa millrace}, so that a Millrace master still sends its own
+   * format instead of Valkey's.
    */
   static void announceVersion(MasterConnection open) throws IOException {
     String _ = open.ask("REPLCONF", "version", "9.0.0", "capa", "millrace");

@@ -36,17 +36,18 @@ public record MasterHistory(
     /**
      * Checks the master before PSYNC. The implementation may send commands on the connection.
      *
-     * @throws IOException with the reason if the link should retry later
+     * @throws IOException if we must not sync yet; the link then reconnects later
      */
     default void vet(MasterLink link, MasterLink.Position here, MasterConnection open)
         throws IOException, InterruptedException {}
 
     /**
-     * Returns the position to request from a master with this history. If we are ahead, first rolls
-     * back to the divergence point, which may take a long time.
+     * Chooses the replication ID and offset to request in PSYNC, given the master's history. If we
+     * have writes that the master lacks, this method first rolls back to the divergence point,
+     * which may take a long time.
      *
      * @param here our current position
-     * @return null to retry later
+     * @return the position to request, or null to retry later
      */
     MasterLink.@Nullable Position meet(
         MasterLink link, MasterLink.Position here, MasterHistory master)

@@ -82,8 +82,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     Position position(MasterLink link) throws InterruptedException;
 
     /**
-     * Whether the new master still has to be checked by {@link #vet} after PSYNC FAILOVER. The
-     * failover handshake skips that check, so the link then reconnects to run it.
+     * Whether the link must reconnect after PSYNC FAILOVER, so that {@link #vet} can check the new
+     * master. The failover handshake itself skips that check.
      */
     default boolean mustVetAfterFailover(MasterConnection open) throws IOException {
       return false;
@@ -129,7 +129,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final Thread thread;
   private final Wakeup closing;
 
-  // True until the failover target has replied to PSYNC FAILOVER.
+  // True if this link was created for FAILOVER and its peer has not replied to PSYNC FAILOVER yet.
   private volatile boolean failover;
   private volatile State state = State.CONNECT;
   private volatile boolean closed;
@@ -411,8 +411,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /**
-   * Marks the link as up. After a full sync, this happens only once the buffered replication stream
-   * is drained, because the replica is out of date until then.
+   * Marks the link as up. If the replication stream was buffered during a full sync, call this only
+   * once the buffer is drained. Until then, the replica is still out of date.
    */
   private void connected(MasterConnection open) {
     if (state != State.CONNECTED) {

@@ -41,7 +41,7 @@ public final class PositionProbe implements AutoCloseable {
   public interface Listener {
     void sampled(DataAge.Sample sample);
 
-    /** Called when the master seems alive but its offset repeatedly cannot be queried. */
+    /** Called when the master seems to be alive, but the queries for its offset keep failing. */
     void failed(String cause);
   }
 
@@ -110,9 +110,9 @@ public final class PositionProbe implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       boolean isSilence =
           e instanceof SocketTimeoutException || e instanceof NoRouteToHostException;
-      // Report a timeout only if the master link is still receiving data. If both connections are
-      // silent, the master may be down, and the data age must keep growing. Reporting a failure
-      // would make the age unknown instead.
+      // Report a timeout only if the master link is still receiving data. If the link is silent
+      // too, the master may be down, and the age of our data must keep growing. Reporting a failure
+      // would stop that, by setting the age to "unknown".
       if (!isSilence
           || link.heardNanos() - sampledNanos > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
         failed(e.toString());
@@ -148,7 +148,10 @@ public final class PositionProbe implements AutoCloseable {
         new ReplicationCounters());
   }
 
-  /** Ends the probe; its thread may call the listener once more. */
+  /**
+   * Stops the probe without waiting for its thread. The listener may still be called once after
+   * this method returns.
+   */
   @Override
   public void close() {
     closed = true;

@@ -54,8 +54,8 @@ public final class PositionQuery {
   }
 
   /**
-   * Extracts the replication ID and offset from INFO fields. If the server is itself a replica, the
-   * age of that offset is unknown.
+   * Extracts the replication ID and offset from INFO fields. If the queried server is itself a
+   * replica, we cannot tell how far it lags, so the result has an unknown age.
    */
   static @Nullable StreamPosition of(Map<String, String> info) {
     ReplicationId id = ReplicationId.tryParse(info.getOrDefault("master_replid", ""));

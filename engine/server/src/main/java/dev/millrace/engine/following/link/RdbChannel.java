@@ -96,8 +96,8 @@ final class RdbChannel {
   }
 
   /**
-   * Frees the buffered replication stream. Buffering must have ended, or the main connection must
-   * be closed.
+   * Frees the buffered replication stream. Call only after buffering has ended or the main
+   * connection has been closed.
    */
   void forgetStreamAhead() {
     StreamAhead kept = ahead;

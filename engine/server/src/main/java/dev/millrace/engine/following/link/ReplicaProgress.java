@@ -25,9 +25,9 @@ public final class ReplicaProgress {
   private volatile boolean isWritable = true;
 
   /**
-   * Starts with nothing applied.
+   * Creates a tracker with nothing applied yet.
    *
-   * @param acksEveryFsync whether the master waits for every fsync of this replica
+   * @param acksEveryFsync whether to send an ACK after every fsync, because the master waits for it
    */
   public ReplicaProgress(BooleanSupplier acksEveryFsync) {
     this.acksEveryFsync = acksEveryFsync;
@@ -74,8 +74,8 @@ public final class ReplicaProgress {
   /** Builds the REPLCONF ACK command that reports the applied and fsynced offsets. */
   public String[] ack() {
     List<String> words = new ArrayList<>(List.of("REPLCONF", "ACK", Long.toString(appliedOffset)));
-    // FACK and WRITABLE are safe to send, because a master ignores ACK options that it does not
-    // know.
+    // The options FACK (the fsynced offset) and WRITABLE can be sent to any master, because masters
+    // ignore ACK options that they do not know.
     long durable = durableOffset;
     if (durable >= 0) {
       words.addAll(List.of("FACK", Long.toString(durable)));

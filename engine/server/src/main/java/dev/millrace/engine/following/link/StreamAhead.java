@@ -37,7 +37,8 @@ final class StreamAhead implements AutoCloseable {
   private final Runnable onRead;
   private final Thread thread;
 
-  // Guarded by this. File positions, reset to 0 whenever the buffer is drained.
+  // The fields below are guarded by this object's monitor. "written" and "taken" are file
+  // positions, which are reset to 0 whenever the buffer is drained.
   private long written;
   private long taken;
   private boolean last;
@@ -133,7 +134,8 @@ final class StreamAhead implements AutoCloseable {
           return n;
         }
       } catch (SocketTimeoutException e) {
-        // Keep waiting. If the master is dead, the RDB connection will time out.
+        // Ignore the timeout. If the master is dead, the other connection, which carries the RDB,
+        // will time out too.
         LOG.debug("no replication stream received yet");
       }
     }

@@ -6,8 +6,9 @@ import dev.millrace.engine.memory.Region;
 import java.io.IOException;
 
 /**
- * Level-triggered epoll, with one {@code recv} and one {@code send} per request. Containers get
- * this transport, because their default seccomp profiles forbid io_uring.
+ * The epoll transport. It is level-triggered, and makes one {@code recv} and one {@code send} call
+ * per request. Servers in containers normally use it, because the default seccomp profiles forbid
+ * io_uring.
  *
  * <p>Owned by: its event loop.
  */
@@ -81,8 +82,8 @@ final class EpollDriver extends NativeDriver<EpollDriver.EpollLink> {
   }
 
   /**
-   * A socket served by epoll. It is deregistered while it awaits no events, because epoll would
-   * otherwise keep reporting its errors.
+   * A socket served by epoll. While we need no events from the socket, we remove it from epoll. An
+   * empty event mask is not enough, because epoll would still keep reporting errors.
    */
   final class EpollLink extends NativeLink {
     private int interest;

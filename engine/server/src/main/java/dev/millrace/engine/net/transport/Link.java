@@ -35,9 +35,9 @@ public interface Link {
   OptionalInt lendDescriptor() throws IOException;
 
   /**
-   * Closes the socket without waiting for it to become writable. A preceding {@link #send} is still
-   * attempted once. {@link Endpoint#closed} is called later, never from within this method. A
-   * second call does nothing.
+   * Closes the socket. Output from an earlier {@link #send} still gets one write attempt, but the
+   * link does not wait for the socket to become writable. {@link Endpoint#closed} is called later,
+   * never from within this method. A second call does nothing.
    */
   void close();
 }

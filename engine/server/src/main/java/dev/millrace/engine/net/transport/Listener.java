@@ -39,7 +39,8 @@ public interface Listener {
   /**
    * Waits for the next client.
    *
-   * @param keepAlive evaluated after the client has connected
+   * @param keepAlive supplies the TCP keepalive settings; called after the client has connected, so
+   *     that the current settings apply
    */
   AcceptedSocket accept(Supplier<KeepAlive> keepAlive) throws IOException;
 

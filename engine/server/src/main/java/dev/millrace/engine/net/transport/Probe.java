@@ -38,9 +38,10 @@ final class Probe implements Endpoint {
   private Probe() {}
 
   /**
-   * Sends a byte each way, closes both sockets, and frees the driver.
+   * Tests the driver by sending one byte in each direction over a socket pair. Then closes both
+   * sockets and frees the driver.
    *
-   * @throws IOException if the driver does not work here
+   * @throws IOException if the driver does not work on this system
    */
   static void exchangeAByte(Driver driver) throws IOException {
     try {
@@ -62,7 +63,8 @@ final class Probe implements Endpoint {
       driver.poll(Driver.Wait.NEVER);
       MemorySegment pair = Arena.ofAuto().allocate(ValueLayout.JAVA_INT, 2);
       int type = SOCK_STREAM | Linux.NONBLOCK | Linux.CLOEXEC;
-      // If Unix sockets are forbidden, the poll above is the only check.
+      // A sandbox may forbid creating the socket pair. In that case skip the data test, and rely on
+      // the poll above.
       if (SOCKETPAIR.call(AF_UNIX, type, 0, pair.address(), 0, 0) == 0) {
         Probe first = begin(driver, pair.getAtIndex(ValueLayout.JAVA_INT, 0));
         Probe second = begin(driver, pair.getAtIndex(ValueLayout.JAVA_INT, 1));

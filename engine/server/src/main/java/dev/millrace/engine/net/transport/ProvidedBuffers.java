@@ -16,8 +16,9 @@ final class ProvidedBuffers implements AutoCloseable {
   static final int BYTES = 32 * 1024;
 
   /**
-   * Distance between buffers. It is not a power of two, because the starts of all buffers would
-   * then compete for a few CPU cache sets.
+   * The distance between the start addresses of two buffers. It is deliberately not a power of two.
+   * With a power of two, the first bytes of all buffers would compete for the same few CPU cache
+   * sets.
    */
   private static final int STRIDE = BYTES + 192;
 

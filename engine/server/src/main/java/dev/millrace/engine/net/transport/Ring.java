@@ -8,8 +8,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
 
 /**
- * The submission and completion queues of an io_uring (Linux 6.1 or later). The kernel does the
- * ring's work only within {@link #enter}, so it never interrupts the event loop.
+ * The submission and completion queues of an io_uring (Linux 6.1 or later). The kernel processes
+ * this ring's requests only during {@link #enter}, so it never interrupts the event loop for them.
  *
  * <p>Owned by: the thread that calls {@link #enable}.
  */
@@ -155,8 +155,9 @@ final class Ring implements AutoCloseable {
   }
 
   /**
-   * Submits the queued requests. Unlike {@link #submitAndWait}, this does not let the kernel
-   * continue earlier requests, such as receives whose data has since arrived.
+   * Submits the queued requests, without letting the kernel work on earlier ones. For example, an
+   * earlier receive does not complete even if its data has arrived. That happens only in {@link
+   * #submitAndWait}.
    */
   void submit() {
     if (unsubmitted > 0) {

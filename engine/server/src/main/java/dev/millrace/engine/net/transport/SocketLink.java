@@ -46,7 +46,10 @@ abstract class SocketLink implements Link {
     this.socket = socket;
   }
 
-  /** Registers interest in the events indicated by the {@code awaits…} methods. */
+  /**
+   * Tells the transport which socket events to report: readable, writable or hung up. The {@code
+   * awaits…} methods say which of them are needed.
+   */
   abstract void watch();
 
   /**

@@ -42,12 +42,13 @@ final class UringDriver extends NativeDriver<UringLink> {
     }
   }
 
-  /** Whether an io_uring receive stays armed after it has delivered data. */
+  /** Whether an io_uring receive request delivers data repeatedly or only once. */
   enum Receives {
     /**
-     * One receive request keeps delivering data until {@link UringLink#RECEIVE_QUOTA_BYTES} have
-     * arrived. This mode needs Linux 6.17, which added such a byte limit. Without the limit, the
-     * kernel would keep delivering data while we want to pause the client (law L7).
+     * One receive request keeps delivering data, up to a limit of {@link
+     * UringLink#RECEIVE_QUOTA_BYTES}. Without a limit, data would keep arriving after we have
+     * paused the client (law L7). Linux supports the limit since 6.17, so older kernels cannot use
+     * this mode.
      */
     MULTISHOT,
     SINGLE
@@ -58,12 +59,12 @@ final class UringDriver extends NativeDriver<UringLink> {
   private final Ring ring;
 
   /**
-   * The sockets that are waiting to submit their next receive, in FIFO order. Their previous
-   * receive reached its byte limit or found no free buffer.
+   * The sockets that are waiting to submit their next receive, in FIFO order. A socket waits here
+   * after its receive has reached the byte limit or found no free buffer.
    *
-   * <p>If a busy socket resubmitted at once, it would produce completions without end. That would
-   * starve the other sockets: the kernel checks them only in {@link #enter}, which runs only when
-   * no completions are left.
+   * <p>The queue keeps one busy socket from starving the others. The kernel checks the other
+   * sockets only in {@link #enter}, which we call only when no completions are left. If the busy
+   * socket resubmitted at once, there would always be another completion.
    */
   private final ArrayDeque<UringLink> turns = new ArrayDeque<>();
 
@@ -134,8 +135,8 @@ final class UringDriver extends NativeDriver<UringLink> {
   }
 
   private void enter(Wait wait) {
-    // All completions are processed, so every receive buffer is free and queued links can receive
-    // again.
+    // All completions have been processed, so every receive buffer is free. Let the waiting sockets
+    // submit their receives.
     int left = RECEIVES_PER_POLL;
     while (left > 0 && !turns.isEmpty()) {
       left -= turns.remove().takeTurn();
@@ -202,7 +203,10 @@ final class UringDriver extends NativeDriver<UringLink> {
     return entry;
   }
 
-  /** Queues a poll that completes whenever the descriptor changes, until it is cancelled. */
+  /**
+   * Queues a multishot poll. It posts a completion for every new event on the descriptor, until it
+   * is cancelled.
+   */
   void submitMultishotPoll(Request request, int descriptor, int events) {
     Memory.putInt(submitPoll(request, descriptor, events) + Ring.SQE_LEN, POLL_ADD_MULTI);
   }

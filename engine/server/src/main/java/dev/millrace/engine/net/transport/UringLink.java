@@ -18,9 +18,9 @@ final class UringLink extends NativeLink {
   static final int RECEIVE_QUOTA_BYTES = Driver.OVERRUN_BYTES - ProvidedBuffers.BYTES;
 
   /**
-   * A socket whose last receive reached its byte limit counts as this many of the {@link
-   * Driver#RECEIVES_PER_POLL}. It will probably fill several buffers again. Counting it several
-   * times leaves enough buffers for the other sockets.
+   * A busy socket counts as this many sockets toward {@link Driver#RECEIVES_PER_POLL}. A socket is
+   * busy if its last receive reached the byte limit. It will probably fill several buffers again,
+   * and enough must remain for the other sockets.
    */
   private static final int BULK_TURN_COST = 4;
 
@@ -58,8 +58,8 @@ final class UringLink extends NativeLink {
   void watch() {
     if (awaitsInput() && !awaitsTurn && !isInFlight(Request.RECEIVE)) {
       if (driver.receives() == Receives.MULTISHOT) {
-        // Join the driver's queue of sockets that want to receive. Receiving at once would let this
-        // socket overtake them.
+        // Wait in the driver's queue, so that this socket does not overtake others that are waiting
+        // to receive.
         awaitTurn();
       } else {
         submitReceive();
@@ -83,7 +83,7 @@ final class UringLink extends NativeLink {
 
   /**
    * Submits the next receive, now that this socket has reached the front of the driver's queue.
-   * Returns how many of the {@link Driver#RECEIVES_PER_POLL} it uses up.
+   * Returns how much this receive counts toward {@link Driver#RECEIVES_PER_POLL}.
    */
   int takeTurn() {
     awaitsTurn = false;
@@ -109,8 +109,9 @@ final class UringLink extends NativeLink {
   @Override
   void transmit(Spans ranges) {
     if (ranges.count() > 1) {
-      // Send several memory ranges with a system call of their own, bypassing io_uring. They make
-      // up a large reply, so the extra call costs little compared with copying the data.
+      // The output consists of several memory ranges, so send it with a direct system call instead
+      // of io_uring. Such output is large, so the extra call costs little compared with copying the
+      // data.
       sendReturned(driver.sendNow(descriptor, ranges));
       return;
     }
@@ -144,16 +145,17 @@ final class UringLink extends NativeLink {
   void completed(Request request, int result, int flags) {
     if ((flags & UringDriver.CQE_F_MORE) != 0) {
       // This event comes from the multishot poll that waits for a half-closed socket to become
-      // writable (see below). Once the socket is writable, cancel the poll. The kernel then posts a
-      // last completion for it, and sending resumes there.
+      // writable (see below). Once the socket is writable, cancel the poll. The cancelled poll
+      // posts one last completion, and we resume sending when we handle that.
       if (result != Linux.RDHUP || isClosing()) {
         driver.cancel(request, descriptor);
       }
     } else if (isClosing()) {
       retire(request);
     } else if (request == Request.ROOM && result == Linux.RDHUP) {
-      // After a half-close, every new io_uring poll completes at once with RDHUP, so one-shot polls
-      // would spin. A multishot poll reports RDHUP once, then waits for the next change.
+      // We are waiting for the socket to become writable, but the peer has half-closed it. Every
+      // new one-shot poll would now complete at once with RDHUP, so we would spin. Use a multishot
+      // poll, which reports RDHUP once and then waits for the next event.
       driver.submitMultishotPoll(Request.ROOM, descriptor, Linux.OUT);
     } else {
       inFlight &= ~bit(request);
