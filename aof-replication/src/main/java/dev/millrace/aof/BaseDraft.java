@@ -16,10 +16,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base snapshot that is being written to a temporary file. A file left behind by a crash is
- * harmless. Write the dataset through the channel, then call {@link #adopt}; closing without
- * adopting deletes the file. While open, the draft keeps retention from deleting the AOF after the
- * snapshot's offset (law L4). Owned by: the snapshot thread.
+ * A base snapshot that is being written to a temporary file. Write the dataset to this channel,
+ * then call {@link #adopt} to install the file. Closing the draft without that call deletes the
+ * file. A file left behind by a crash is harmless.
+ *
+ * <p>While the draft is open, the segments after the snapshot's offset are not deleted (law L4).
+ *
+ * <p>Owned by: the snapshot thread.
  */
 public final class BaseDraft implements WritableByteChannel {
   /** Disk space reserved for the manifest and ledger, in addition to the base. */
@@ -43,8 +46,11 @@ public final class BaseDraft implements WritableByteChannel {
   private volatile @Nullable FileStamp stamp;
 
   /**
-   * Creates the temporary file. Takes ownership of {@code pin}, even on failure. Each kind of draft
-   * has its own file name {@code prefix}, because two drafts can be open at the same offset.
+   * Creates the temporary file.
+   *
+   * @param prefix marks the kind of draft in the file name, because drafts of two kinds can be open
+   *     at the same offset
+   * @param pin is closed with the draft, or at once if the file cannot be created
    */
   BaseDraft(SegmentedLog log, String prefix, long offset, Pin pin, long expectedBytes)
       throws IOException {
@@ -63,7 +69,10 @@ public final class BaseDraft implements WritableByteChannel {
     }
   }
 
-  /** Takes over the file of a complete and verified base, for {@link SegmentedLog#restart}. */
+  /**
+   * Wraps a base snapshot that was already received from a master and verified, so that {@link
+   * SegmentedLog#restart} can install it. Takes ownership of the file.
+   */
   BaseDraft(SegmentedLog log, BaseIdentity received, SegmentFile file) {
     this.log = log;
     this.offset = received.offset();
@@ -104,8 +113,8 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * Returns the disk space still needed to finish this base. To free that space, retention may
-   * delete segments that readers still need.
+   * Returns the disk space needed to finish this base snapshot. If less is free, old segments may
+   * be deleted even though a reader still needs them.
    */
   long reservedBytes() {
     return over || file == null || position >= expectedBytes ? 0 : missingBytes();
@@ -150,7 +159,8 @@ public final class BaseDraft implements WritableByteChannel {
       throws IOException {
     if ((position + bytes) / CHECK_EVERY_BYTES > position / CHECK_EVERY_BYTES
         && store.usableBytes() < bytes + 2 * CHECK_EVERY_BYTES) {
-      // Leave some space for AOF appends, or client writes would be refused.
+      // Fail the snapshot just before the disk is really full. AOF appends need the remaining
+      // space, or client writes would be refused.
       throw new DiskFullException(
           "not enough disk space for " + name, new IOException("No space left on device"));
     }
@@ -182,9 +192,9 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * Returns the finished file's {@link FileStamp}. The stamp is taken while the file still has its
-   * temporary name, so that it predates any change that another program makes to the installed
-   * base.
+   * Returns the finished file's {@link FileStamp}, which is used to detect changes by other
+   * programs. The stamp is taken before the file is renamed into place, so that even a change right
+   * after the rename is detected.
    */
   @Nullable FileStamp stamp() {
     return stamp;

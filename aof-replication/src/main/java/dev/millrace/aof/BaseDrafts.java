@@ -22,12 +22,14 @@ public final class BaseDrafts {
   }
 
   /**
-   * Starts writing a base snapshot at {@code offset}. The AOF needs a segment that starts at the
-   * same offset. If there is none yet, the journal starts one when it handles the BASE_CUT event.
-   * Retention keeps the AOF from that offset on until the draft is adopted or closed.
+   * Starts writing a base snapshot at {@code offset}. The segments from that offset on are not
+   * deleted until the draft is installed or closed.
    *
-   * @param expectedBytes the estimated size of the snapshot; on a nearly full volume, retention
-   *     leaves this much space free
+   * <p>The snapshot can be installed only once a segment starts at its offset. If there is none
+   * yet, the journal starts one when it handles the BASE_CUT event.
+   *
+   * @param expectedBytes the estimated size of the snapshot; on a nearly full volume, old segments
+   *     are deleted to free this much space
    */
   public BaseDraft newBase(long offset, long expectedBytes) throws IOException {
     Pin pin = Check.present(log.pin(offset), "the log at its base");

@@ -15,10 +15,11 @@ abstract sealed class CheckedFile permits Segment, Base {
   static final long NEVER = Long.MIN_VALUE;
 
   /**
-   * The expected length and checksum of a file or its prefix.
+   * The expected length and checksum of a file.
    *
    * @param crc32c checksum of the first {@code bytes} bytes; null if the ledger does not have it
-   * @param isWhole false for the open segment, which may be longer
+   * @param isWhole whether these values cover the whole file; false for the open segment, which may
+   *     have grown since
    */
   record Content(long bytes, @Nullable Integer crc32c, boolean isWhole) {}
 

@@ -14,12 +14,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles compressed segments at startup: keeps those before the base snapshot, decompresses those
- * needed to load the dataset, and deletes the rest.
+ * Decides at startup what to do with each compressed segment. A segment before the base snapshot
+ * stays compressed. A later one is decompressed, because it is needed to load the dataset. Leftover
+ * files are deleted.
  *
- * <p>A compressed file may be left over from a different AOF. Older Millrace releases do not know
- * compressed files, and so do not delete them when they replace the AOF. A file is therefore
- * accepted only if the ledger has its checksum (law L5).
+ * <p>A compressed file may be left over from a different AOF, because older Millrace releases
+ * overlook compressed files when they replace the AOF. A file is therefore accepted only if the
+ * ledger has its checksum (law L5).
  *
  * <p>Owned by: the thread that starts the server.
  */
@@ -107,7 +108,10 @@ final class CompressedAtStart {
     }
   }
 
-  /** Deletes the compressed segments before a gap in the AOF. Retention would never delete them. */
+  /**
+   * Deletes the compressed segments that a gap separates from the rest of the AOF. The server does
+   * not track such segments, so they would otherwise stay on disk forever.
+   */
   void removeBefore(long offset) throws IOException {
     for (SegmentName name : older.keySet().stream().sorted().toList()) {
       if (name.startOffset() < offset) {

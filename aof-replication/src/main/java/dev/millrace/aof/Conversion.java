@@ -65,9 +65,9 @@ final class Conversion {
 
   /** Compresses the segment if that saves enough space. Returns false if the work was cancelled. */
   boolean run() throws IOException {
-    // Keep the uncompressed file open while install() deletes it under the AOF's lock. The kernel
-    // frees a deleted file's disk blocks only on the last close, so that slow work happens after
-    // the lock is released.
+    // Keep the uncompressed file open until install() has deleted it and released the AOF's lock.
+    // Freeing a file's disk blocks is slow, and the kernel does it on the last close. This way, the
+    // lock is not held during that work.
     try (SegmentFile plain = segment.open(store)) {
       if (isWorthIt(sample(plain)) && compress(plain)) {
         install();
@@ -78,7 +78,8 @@ final class Conversion {
     } catch (CancelledException | DiskFullException e) {
       return false;
     } catch (IOException e) {
-      // If the plain file is corrupt, report it like any other corrupt file.
+      // The cause may be a corrupt source segment. Verify the segment, so that any corruption is
+      // reported in the usual way.
       log.checks().verify(segment, bytes -> {});
       if (log.isClosed() || log.held().start() > segment.start()) {
         return false;
@@ -154,8 +155,8 @@ final class Conversion {
   }
 
   /**
-   * Cancels the compression if its output would take more than half of the free disk space, which
-   * client writes need. Space reserved for a new base snapshot does not count as free.
+   * Cancels the compression if its output would take more than half of the free disk space. This
+   * leaves room for client writes. Space reserved for a new base snapshot does not count as free.
    */
   private void requireSpace(long bytes) throws IOException {
     if (store.usableBytes() - log.drafts().reservedBytes() - bytes < storedBytes) {
@@ -178,12 +179,14 @@ final class Conversion {
   }
 
   /**
-   * Renames the compressed file into place and deletes the uncompressed one (steps 3 to 5 above).
+   * Renames the compressed file into place and deletes the uncompressed one (steps 3 to 5 in the
+   * class comment).
    */
   private void install() throws IOException {
     Segment compressed = segment.compressed(storedBytes);
     change(() -> {
-      // Recovery accepts the file only if the ledger has its checksum.
+      // Fsync the ledger first, because recovery deletes a compressed segment whose checksum is not
+      // in the ledger.
       log.ledger().sync();
       store.rename(TEMPORARY, compressed.fileName());
     });

@@ -34,7 +34,10 @@ public final class FileChecks {
   /** Returned by {@link #repairOffset} when all files needed for a restart are intact. */
   public static final long NO_REPAIR = -1;
 
-  /** Maximum bytes verified at shutdown, rounded up to whole segments. */
+  /**
+   * At shutdown, a segment that was never verified is read if it overlaps this many bytes at the
+   * end of the AOF.
+   */
   private static final long RECENT_BYTES = 128L << 20;
 
   private final SegmentedLog log;
@@ -108,8 +111,8 @@ public final class FileChecks {
   public SegmentFile openAnnounced(BaseInfo base, int crc32c) throws IOException {
     requireIntact(base);
     List<SegmentFile> opened = new ArrayList<>(1);
-    // Take the lock, because an AOF rewrite replaces the base file before it updates the list of
-    // bases.
+    // Compare the checksum and open the file under the AOF's lock. An AOF rewrite replaces the file
+    // before it updates the recorded checksum, so we could otherwise open the wrong file.
     log.whileUnchanged(() -> {
       if (Objects.equals(checksumOf(base), crc32c)) {
         opened.add(store.openToRead(new BaseName(base.offset()).fileName()));
@@ -146,10 +149,10 @@ public final class FileChecks {
   }
 
   /**
-   * Checks the base and segments that a restart needs. A file is normally read only if its {@link
-   * FileStamp} has changed. But a stamp cannot show whether another program changed a segment while
-   * the server was still appending to it. Recent segments are therefore also read if they have
-   * never been verified.
+   * Checks the base and segments that a restart needs. A file's checksum is normally verified only
+   * if its metadata ({@link FileStamp}) has changed. But while the server appends to a segment, the
+   * metadata changes anyway, which hides writes by other programs. This method therefore also reads
+   * the recent segments that have never been verified.
    */
   public void checkSegmentsForRestart() throws IOException {
     checkStampsForRestart();
@@ -187,8 +190,9 @@ public final class FileChecks {
     if (file.isBad()) {
       return;
     }
-    // Read the written offset before the file's state. The journal may extend or seal the open
-    // segment meanwhile, and a newer offset could make the file look too short.
+    // Read the written offset first, because the journal may extend or seal the open segment during
+    // this check. An offset read later could lie beyond the file length that we saw, and the file
+    // would look truncated.
     long written = log.writtenOffset();
     CheckedFile.Content content = file.content();
     long bytes =
@@ -299,8 +303,8 @@ public final class FileChecks {
   }
 
   /**
-   * Marks a file as missing or corrupt. Takes the AOF's lock to rule out that the server itself has
-   * deleted or replaced the file.
+   * Marks a file as missing or corrupt. Does nothing if the server itself has just deleted or
+   * replaced the file, which is checked under the AOF's lock.
    */
   void condemn(CheckedFile file, String problem) throws IOException {
     log.whileUnchanged(() -> {
@@ -328,9 +332,9 @@ public final class FileChecks {
   }
 
   /**
-   * Recreates the open segment's file if it was deleted while still empty, in which case no data
-   * was lost. The usual repair for a missing file is a new base snapshot, but that would not bring
-   * this file back.
+   * Recreates the open segment's file after another program has deleted it. The file was still
+   * empty, so no data was lost. The usual repair, a new base snapshot, would not help: the AOF
+   * would still need this segment after that base.
    */
   private void recreate(Segment empty) throws IOException {
     log.whileUnchanged(() -> {

@@ -79,9 +79,9 @@ final class HeldBases {
     long offset = draft.offset();
     BaseName name = new BaseName(offset);
     if (bases.stream().anyMatch(b -> b.offset() == offset)) {
-      // The new base will overwrite the file of an old base at the same offset. Retire the old base
-      // in the ledger first. Otherwise, after a crash, recovery would check the new file against
-      // the old file's length.
+      // The new base will overwrite the file of an old base at the same offset. First record in the
+      // ledger that the old base is deleted. Otherwise, after a crash, recovery would check the new
+      // file against the old file's length.
       ledger.append(new LedgerRecord.BaseRetired(offset, clockMillis.getAsLong()));
       ledger.sync();
     }
@@ -105,8 +105,8 @@ final class HeldBases {
   }
 
   /**
-   * Deletes every superseded base that is missing or corrupt, along with all older bases. Returns
-   * the bytes freed.
+   * Deletes each missing or corrupt base, together with all older bases. Never deletes the newest
+   * base. Returns the bytes freed.
    */
   long deleteBadFormer() throws IOException {
     long bytes = 0;
@@ -129,9 +129,9 @@ final class HeldBases {
   }
 
   /**
-   * Returns the offsets of the bases to keep: the newest {@code count}, plus a few that replicas
-   * have reserved for a full sync. If too many are reserved, the oldest of them are kept. A new
-   * full sync thus never takes away the base that an earlier one is still sending.
+   * Returns the offsets of the bases to keep. These are the newest {@code count} bases, plus a few
+   * that replicas have reserved for a full sync. If too many are reserved, older bases take
+   * priority, so that a new full sync never displaces a running one.
    */
   static List<Long> kept(List<Long> newestFirst, int count, Set<Long> claimed) {
     return Stream.concat(
@@ -170,9 +170,9 @@ final class HeldBases {
   }
 
   /**
-   * Deletes the bases of an in-memory AOF that lie before the lowest pinned offset. No replica
-   * needs those bases: a full sync pins its offset even before the base is written, so a needed
-   * base is always pinned.
+   * Deletes the bases of an in-memory AOF that no replica needs. Every full sync pins the offset of
+   * its base, even before the base is written. Any base before the lowest pinned offset is
+   * therefore unused.
    */
   void forgetBefore(long pinnedOffset) throws IOException {
     for (BaseInfo base : bases) {

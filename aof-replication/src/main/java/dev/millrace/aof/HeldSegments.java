@@ -42,12 +42,12 @@ final class HeldSegments {
   private final HeldBases bases;
   private final PinSet pins = new PinSet();
 
-  // Never empty, and replaced whole, so that readers need no lock.
+  // This array is never empty. It is copy-on-write, so that readers need no lock.
   private volatile Segment[] segments;
   private volatile long followedFrom = Long.MAX_VALUE;
   private volatile List<Claim> claims = List.of();
-  // firstHeld is the lowest offset that may still be pinned. Retention raises it before deleting a
-  // segment, and updates roomBytes after the deletion.
+  // firstHeld is the lowest offset that pin() accepts. retire() raises firstHeld before it deletes
+  // a segment, and updates roomBytes afterwards.
   private volatile long firstHeld;
   private volatile long roomBytes = Long.MAX_VALUE;
   private volatile RetentionLimit lastLimit = RetentionLimit.SIZE;
@@ -131,8 +131,8 @@ final class HeldSegments {
   }
 
   /**
-   * Returns how much more can be written before retention deletes data that a replica still needs.
-   * The {@link Claim} gives the replica's offset.
+   * Returns how far the replication stream can grow before data that a replica still needs is
+   * deleted. The {@link Claim} gives the replica's offset.
    */
   @Nullable Headroom headroom(Claim claim, long end, LogOptions options) {
     if (store.isInMemory()) {
@@ -214,14 +214,17 @@ final class HeldSegments {
   }
 
   /**
-   * Replaces the segment list after the AOF was replaced on disk. The caller publishes the new
-   * offsets and then calls {@link #holdAll}.
+   * Replaces the segment list after the AOF was replaced on disk. The caller must then update the
+   * AOF's offsets, and finally call {@link #holdAll}.
    */
   void replace(List<Segment> found) {
     segments = found.toArray(Segment[]::new);
   }
 
-  /** Makes all segments available to {@link #pin} again, after {@link #replace}. */
+  /**
+   * Resets the lowest offset that {@link #pin} accepts to the start of the first segment. Call
+   * after {@link #replace}.
+   */
   void holdAll() {
     firstHeld = segments[0].start();
   }
@@ -237,8 +240,8 @@ final class HeldSegments {
    */
   boolean retire(LongSupplier written, Supplier<LogOptions> options, long reservedBytes)
       throws IOException {
-    // Read the free space only once, because some file systems report freed space with a delay. Cap
-    // the value so that adding the freed bytes cannot overflow.
+    // Read the free space once, and add the size of each deleted file ourselves, because some file
+    // systems report freed space with a delay. Cap the value, so that the sum cannot overflow.
     long freeAtFirst = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
     long free = freeAtFirst + bases.deleteBadFormer();
     if (store.isInMemory()) {
@@ -257,8 +260,8 @@ final class HeldSegments {
       if (reason == null) {
         break;
       }
-      // Delete a superseded base before any segment that a reader needs. Such a base is only useful
-      // for a rollback or a resumed full sync.
+      // If a reader still needs this segment, delete an old base snapshot instead. Old bases are
+      // useful only for a rollback or a resumed full sync.
       if (!store.isInMemory()
           && (Retention.isBaseFirst(reason, end, bases.all(), now, limits)
               || (end > neededFrom && bases.all().size() > 1))) {
@@ -287,7 +290,10 @@ final class HeldSegments {
     return bases.keepNewest(options.basesKept(), claimedBases(written, options));
   }
 
-  /** Returns the offsets of the existing bases that an unexpired {@link BaseClaim} reserves. */
+  /**
+   * Returns the offsets of the bases that replicas have reserved ({@link BaseClaim}). Ignores
+   * expired reservations and deleted bases.
+   */
   private Set<Long> claimedBases(long written, LogOptions options) {
     List<BaseInfo> all = bases.all();
     long sizeLimit = Retention.sizeLimit(all, options);

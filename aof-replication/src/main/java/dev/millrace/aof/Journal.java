@@ -144,12 +144,15 @@ public final class Journal implements EventHandler<StreamEvent> {
   public long idleNanos() {
     long toFsync = log.options().fsync() == FsyncPolicy.NO ? fsyncRequestedUpTo : writer.written();
     boolean isSettled = writer.bytesSinceCheckpoint() == 0 && log.durableOffset() >= toFsync;
-    // Wake up at least once a second to apply retention, because segments age and other programs
-    // may fill the volume.
+    // Even when idle, check the retention limits once a second. A segment may have reached the age
+    // limit, or another program may have filled the disk.
     return isSettled || health.isOver() ? SECOND_NANOS : UNSETTLED_IDLE_NANOS;
   }
 
-  /** Records replication ID changes that preceded this journal's first event. Journal thread. */
+  /**
+   * Records the current replication IDs in the AOF, in case they changed before this journal began
+   * to receive events. Journal thread.
+   */
   public void catchUp(ReplicationHistory history) {
     try {
       log.changeHistory(writer.written(), history, health);
@@ -321,8 +324,8 @@ public final class Journal implements EventHandler<StreamEvent> {
     if (due && fsyncRequestedUpTo < writer.written()) {
       requestFsync();
     }
-    // Queue the checkpoint before startRequests(), so that one sync cycle handles both the fsync
-    // above and the checkpoint. The checkpoint can then record its bytes as already durable.
+    // Queue the checkpoint before startRequests(), so that it is handled together with the fsync
+    // requested above. The ledger then shows the checkpointed bytes as already fsynced.
     if (writer.bytesSinceCheckpoint() >= LogWriter.CHECKPOINT_BYTES
         || (now - lastCheckpointNanos >= SECOND_NANOS && writer.bytesSinceCheckpoint() > 0)) {
       writer.checkpoint(selectedDb);
@@ -370,7 +373,8 @@ public final class Journal implements EventHandler<StreamEvent> {
 
   private void fail(String why) {
     if (!health.isOver()) {
-      // Abort any wait for disk space first, because release() waits for the sync thread.
+      // release() waits for the sync thread, which may itself be waiting for disk space. Abort the
+      // wait for disk space first.
       health.giveUp();
       release(JournalState.FAILED, why);
     }

@@ -9,8 +9,9 @@ import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 
 /**
- * Tracks a journal's state and retries steps that lack disk space or file descriptors. The journal
- * counts as waiting while either of its two threads is waiting.
+ * Tracks the state of a {@link Journal}, and retries disk operations that failed for lack of space
+ * or file descriptors. The state reports the shortage as long as the journal thread or the sync
+ * thread is still retrying.
  *
  * <p>Thread-safe.
  */
@@ -18,9 +19,9 @@ final class JournalHealth {
   private static final long FULL_RETRY_NANOS = 100_000_000L;
 
   /**
-   * How many retries to allow after retention has deleted a file, before reporting the disk as
-   * full. The space may take a moment to appear, because it is freed only when the file's last
-   * reader closes it.
+   * After an old file was deleted to make room, a failed operation is retried this many times
+   * before the disk is reported as full. The kernel frees the space only when the file's last
+   * reader closes it, which may take a moment.
    */
   private static final int RETRIES_AFTER_DELETION = 5;
 

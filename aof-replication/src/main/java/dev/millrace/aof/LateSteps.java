@@ -7,9 +7,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Startup disk operations that must complete before the AOF is appended to. A full disk must not
- * prevent the server from serving reads, so steps that lack space are deferred to the journal,
- * which runs them in order before its first write.
+ * Runs the disk operations that startup must complete before the first append to the AOF. If the
+ * disk is full, the operations are deferred, so that the server can still start and serve reads.
+ * The journal then runs them in order before its first write.
  *
  * <p>Owned by: the thread that starts the server, then the journal thread.
  */

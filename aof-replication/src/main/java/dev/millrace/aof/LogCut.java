@@ -10,14 +10,18 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A prepared AOF rollback. The bytes from the divergence point to the end of its segment are copied
- * to a separate file. The AOF is unchanged until {@link #rollBack}; closing without a rollback
- * deletes the copy.
+ * An AOF rollback that is prepared but not yet performed. The rollback will truncate the segment
+ * that contains the divergence point, so the constructor saves that segment's tail in a separate
+ * file. The AOF is unchanged until {@link #rollBack}. Closing without a rollback deletes the saved
+ * tail.
  *
  * <p>Owned by: the thread that rolls back.
  */
 public final class LogCut implements AutoCloseable {
-  /** Free space required before a rollback starts, so that it cannot run out of space midway. */
+  /**
+   * A rollback starts only if this much disk space is free, so that the disk does not fill up
+   * midway.
+   */
   private static final long ROOM_BESIDE_BYTES = 1 << 20;
 
   private static final String TEMPORARY = LogFiles.TEMPORARY_PREFIX + "rollback.aof";
@@ -30,9 +34,9 @@ public final class LogCut implements AutoCloseable {
 
   /**
    * Prepares a rollback. Decompresses the segments that the truncated AOF will need, then copies
-   * and fsyncs the segment tail that will be discarded.
+   * and fsyncs the segment tail that will be discarded. The caller must first wait until the whole
+   * replication stream is written to the AOF.
    *
-   * @param log must have the whole stream written to its files
    * @param fork the new end of the AOF; a command or transaction boundary
    */
   public LogCut(SegmentedLog log, ForkPoint fork) throws IOException {
@@ -96,7 +100,8 @@ public final class LogCut implements AutoCloseable {
   }
 
   /**
-   * Returns the first file that holds the discarded writes. There is one file per affected segment.
+   * Returns the first of the files in which the discarded writes are saved. A rollback creates one
+   * such file per affected segment.
    */
   public Path file() {
     return store.directory().resolve(step.cut().fileName());

@@ -160,7 +160,8 @@ public final class LogInspector {
    * @param offset replication offset of the first suspect byte, or -1 if there is no single
    *     location
    * @param problem the description
-   * @param torn true if a crash can have caused it, in which case recovery repairs it automatically
+   * @param torn whether a crash can explain the problem. Recovery repairs such problems
+   *     automatically
    */
   public record Finding(String file, long offset, String problem, boolean torn) {
 
@@ -179,8 +180,8 @@ public final class LogInspector {
   }
 
   /**
-   * Verifies the manifest and every checksum, that segments have no gaps or overlaps (law L2), and
-   * that segments consist of complete commands. Returns the findings in offset order.
+   * Verifies the manifest and every checksum. Also checks that the segments consist of complete
+   * commands, and have no gaps or overlaps (law L2). Returns the findings in offset order.
    */
   public List<Finding> verify() throws IOException {
     List<Finding> findings = new ArrayList<>();
@@ -275,7 +276,10 @@ public final class LogInspector {
     }
   }
 
-  /** Returns the offset at which the first corrupt checksummed range starts. Ignores torn tails. */
+  /**
+   * Returns the first offset that may be corrupt, such as the start of a range that fails its
+   * checksum. A torn tail does not count as corruption.
+   */
   public OptionalLong firstDamage() throws IOException {
     return verify().stream()
         .filter(f -> !f.torn() && f.offset() >= 0)

@@ -29,8 +29,8 @@ public final class LogNotes {
   }
 
   /**
-   * Records a resync decision in the ledger. Not for the executor, which sends its decisions to the
-   * journal thread to be recorded.
+   * Records a resync decision in the ledger. The executor must not call this method; it asks the
+   * journal thread to do so.
    */
   public void record(ResyncDecision decision) {
     ledger.append(new LedgerRecord.Resync(clockMillis.getAsLong(), decision));
@@ -53,8 +53,8 @@ public final class LogNotes {
 
   /**
    * Returns the times at which stream offsets were written, sorted by offset. The list covers only
-   * the data that existed when the AOF was opened. Any offset beyond the last entry was written
-   * later than that entry. Waits until the ledger is open.
+   * the data that existed when the AOF was opened. For an offset beyond the last entry, that
+   * entry's time is a lower bound. Waits until the ledger is open.
    *
    * @throws IOException if the ledger cannot be read
    */

@@ -24,7 +24,10 @@ public record LogOptions(
     FsyncPolicy fsync,
     int basesKept,
     Environment environment) {
-  /** A {@code retentionBytes} value meaning twice the newest base's size, and at least 1 GB. */
+  /**
+   * The value of {@code retentionBytes} that selects an automatic limit: twice the size of the
+   * newest base snapshot, but at least 1 GB.
+   */
   public static final long AUTO_RETENTION = -1;
 
   /** The server's default settings. */

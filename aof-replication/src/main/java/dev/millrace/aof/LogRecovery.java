@@ -88,8 +88,8 @@ final class LogRecovery {
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
       log.baseClaims().restore();
       log.checks().readDoubts();
-      // We do not know yet which segments the replicas need. Claim all of them for this retention
-      // run, so that it deletes segments only if disk space is low.
+      // Delete old segments now only if disk space is low. We do not know yet which segments the
+      // replicas need, so pretend that a replica needs all of them.
       log.claim(List.of(Claim.connectedAt(0)));
       log.retire();
       log.claim(List.of());
@@ -137,7 +137,7 @@ final class LogRecovery {
   }
 
   private boolean finishChange() throws IOException {
-    // A pending AOF replacement (restart-*) supersedes a rollback (rollback-*), and sorts first.
+    // Sort the names, so that an AOF replacement (restart-*) takes priority over a rollback.
     for (String name : store.list().stream().sorted().toList()) {
       LogStart.Replacement replacement = LogStart.Replacement.parse(name);
       if (replacement != null) {
@@ -193,7 +193,7 @@ final class LogRecovery {
     late.add(() -> manifest.write(store, options.name()));
     ReplicationHistory history = ReplicationHistory.startingWith(ReplicationId.random(random));
     long now = clockMillis.getAsLong();
-    // Invalidate any ledger records of a previous AOF, without waiting for the ledger.
+    // Invalidate any ledger records of a previous AOF. This need not wait for the ledger to open.
     ledger.append(new LedgerRecord.Restarted(0, now));
     ledger.append(new LedgerRecord.HistoryChanged(0, now, history));
     Segment open = new Segment(first);
@@ -221,7 +221,7 @@ final class LogRecovery {
     }
     SegmentChain chain = SegmentChain.of(store, options, files, compressed.older(), listed, base);
     List<SegmentCheck> checks = new ArrayList<>();
-    // The slow part, overlapped with opening the ledger: read every segment that recovery needs.
+    // Read the needed segments. This is slow, so do it while the ledger is still opening.
     for (SegmentChain.Link link : chain.needed()) {
       checks.add(SegmentCheck.read(store, link, scanner, link.equals(chain.last())));
     }
@@ -245,9 +245,9 @@ final class LogRecovery {
   }
 
   /**
-   * Gives a new replication ID to any data after the last recorded clean shutdown. The ledger has
-   * lost the ID under which that data was written (law L5). Call this before appending other ledger
-   * records, which could supersede the shutdown record.
+   * If the ledger ends with a clean shutdown but the AOF has later data, the ledger has lost that
+   * data's replication ID. This method then assigns a new ID (law L5). Call it before appending
+   * other ledger records, which could supersede the shutdown record.
    */
   private void forkAtCleanStop(long end) {
     ReplicationHistory known = state.history();
@@ -283,8 +283,8 @@ final class LogRecovery {
   }
 
   /**
-   * Deletes the {@link ProvisionalSegments} that follow a torn segment. The newest is deleted
-   * first, so that the next recovery still finds the rest if this one crashes midway.
+   * Deletes the {@link ProvisionalSegments} that follow a torn segment. Starts with the newest, so
+   * that another recovery can finish the job if the server crashes midway.
    */
   private LogFiles withoutTornSuccessors(LogFiles files, @Nullable Manifest listed)
       throws IOException {
@@ -298,7 +298,7 @@ final class LogRecovery {
       store.delete(name.fileName());
       report.add("removed " + name + ", which was never fsynced and follows a torn segment");
     }
-    // The directory entries of the remaining segments may not be durable yet either.
+    // Make the deletions durable, and also the directory entries of the remaining segments.
     store.syncDirectory();
     return LogFiles.list(store);
   }
@@ -416,7 +416,7 @@ final class LogRecovery {
     List<Segment> segments = new ArrayList<>();
     compressed.removeBefore(chain.start());
     for (SegmentName name : files.segments()) {
-      // A gap separates such a segment from the AOF. Delete it now, because retention never will.
+      // Delete segments before a gap. They are not tracked, so they would otherwise stay forever.
       if (name.startOffset() < chain.start() && store.exists(name.fileName())) {
         store.delete(name.fileName());
         report.add("removed " + name + ", which is not contiguous with the AOF");
@@ -465,8 +465,8 @@ final class LogRecovery {
       late.add(() -> manifest.write(store, options.name()));
     }
     if (!late.isFinished()) {
-      // A full disk has deferred the steps above, but the recovered data counts as durable from now
-      // on. So at least fsync it, which needs no free space.
+      // The disk is full, so the steps above are still pending. The server will nevertheless treat
+      // the recovered data as durable. So at least fsync that data, which needs no free space.
       for (SegmentCheck check : checks) {
         check.forceIfPossible();
       }
@@ -518,7 +518,7 @@ final class LogRecovery {
       // retention keeps the segment longer than configured.
       segment.seal(end, knownCrc, now);
       if (knownCrc != null) {
-        // A Sealed record says that the segment is durable, so it must follow any deferred fsync.
+        // Queue the record after any deferred fsync, because it declares the segment durable.
         late.add(
             () -> ledger.append(new LedgerRecord.Sealed(name.startOffset(), end, now, knownCrc)));
       }
@@ -567,9 +567,9 @@ final class LogRecovery {
       ledger.append(new LedgerRecord.Started(end, now));
       return before;
     }
-    // Switch to a new replication ID (law L5), because other bytes may follow this offset under the
-    // old ID: replicas may have writes that this server lost, or another server may run on a copy
-    // of this AOF. Replicas at or before this offset can still do a partial resync.
+    // Switch to a new replication ID (law L5). Other servers may have more writes under the old ID:
+    // a replica that received writes which we lost, or a server started from a copy of this AOF.
+    // Replicas at or before this offset can still do a partial resync.
     ReplicationId id = ReplicationId.random(random);
 
     // If the AOF is empty, forget its earlier replication IDs. Startup may still import an RDB
@@ -577,7 +577,7 @@ final class LogRecovery {
     boolean isEmpty = lacksBase && end == 0;
     ReplicationHistory forked =
         before == null || isEmpty ? ReplicationHistory.startingWith(id) : before.fork(id, end);
-    // Record the new ID before the startup, or a crash in between would leave the old ID in force.
+    // Append the new ID first. Otherwise a crash between these two records would keep the old ID.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));
     if (!clean) {

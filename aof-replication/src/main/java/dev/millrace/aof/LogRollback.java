@@ -19,8 +19,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Truncates an AOF at its divergence point from a master, and saves the discarded writes in files
- * outside the AOF ({@link CutName}). A crash leaves either the original or the truncated AOF:
+ * Performs a rollback: truncates the AOF at the offset where it diverges from the master's stream.
+ * The discarded writes are saved in files outside the AOF ({@link CutName}). A crash leaves either
+ * the original or the truncated AOF. The table shows the steps, and what a crash at each step
+ * leaves:
  *
  * <pre>
  * 1. copy the discarded tail of the segment,      crash: a temporary file, removed at startup
@@ -127,7 +129,10 @@ final class LogRollback {
     return manifest;
   }
 
-  /** Returns the ledger records that invalidate all AOF metadata past the divergence point. */
+  /**
+   * Returns the ledger records that describe a rollback. They make recovery ignore the old metadata
+   * for offsets past the divergence point.
+   */
   static List<LedgerRecord> notes(Step step, long nowMillis, ReplicationHistory history) {
     long end = step.fork().offset();
     return List.of(
@@ -153,8 +158,8 @@ final class LogRollback {
   private static void shorten(SegmentStore store, SegmentName segment, long end)
       throws IOException {
     try (SegmentFile file = store.open(segment.fileName())) {
-      // This is the last uncompressed segment that is kept. If compressed segments follow it, it
-      // already ends before the AOF's new end and keeps its size.
+      // This segment may end before the AOF's new end, if compressed segments follow it. Keep its
+      // size in that case.
       file.truncate(Math.min(file.size(), end - segment.startOffset()));
       file.sync();
     }

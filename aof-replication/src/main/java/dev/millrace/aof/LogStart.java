@@ -181,8 +181,9 @@ final class LogStart {
   }
 
   /**
-   * Cancels any earlier rollback or AOF replacement that was left unfinished by an I/O error.
-   * Otherwise the next startup would find its rollback-* or restart-* file and resume it.
+   * Cancels any earlier rollback or AOF replacement that an I/O error left unfinished. Otherwise
+   * the next startup would find the leftover rollback-* or restart-* file and resume that old
+   * operation.
    */
   private static void endEarlierChanges(SegmentStore store, Replacement replacement)
       throws IOException {

@@ -56,8 +56,8 @@ final class LogSyncer {
     final List<SegmentName> begun = new ArrayList<>();
 
     /**
-     * Factories for the queued ledger records, in order. Each is called with the new durable
-     * offset.
+     * The ledger records to append, in order. Each is queued as a function, because a record may
+     * include the durable offset, which is known only after the fsync.
      */
     final List<LongFunction<LedgerRecord>> notes = new ArrayList<>();
 
@@ -106,7 +106,7 @@ final class LogSyncer {
     requests.fsyncUpTo = log.writtenOffset();
   }
 
-  /** Requests an fsync and calls {@code waiting} once when it completes. */
+  /** Requests an fsync. The listener is called once, after that fsync. */
   synchronized void fsync(DurableListener waiting) {
     fsync();
     requests.waiting.add(waiting);
@@ -191,8 +191,8 @@ final class LogSyncer {
       long endOfSegment = ended.segment().end(end);
       steps.add(() -> fsync(ended, endOfSegment));
       if (ended.equals(cycle.ended.getFirst())) {
-        // Advance the durable offset right after this fsync, because the manifest already lists the
-        // first finished segment. Later segments must wait for the manifest update.
+        // The first segment is durable as soon as it is fsynced, because the manifest already lists
+        // it. The later segments become durable only when they are added to the manifest.
         steps.add(() -> publish(endOfSegment));
       }
     }
@@ -230,8 +230,9 @@ final class LogSyncer {
   }
 
   /**
-   * Rewrites the bytes that a failed fsync may have lost. This is crash-safe, because the bytes are
-   * identical and were never acknowledged as durable.
+   * Writes the bytes past the durable offset again, because a failed fsync may have lost them.
+   * Overwriting is safe even in a crash: the content is the same, and it was never reported as
+   * durable.
    *
    * @throws IOException on an I/O error or if the bytes are no longer in memory; the journal then
    *     fails
@@ -283,7 +284,8 @@ final class LogSyncer {
       try {
         file.close();
       } catch (IOException e) {
-        // Only warn: data past the durable offset is not guaranteed anyway.
+        // A warning is enough: a failed close can lose only data that was never reported as
+        // durable.
         SegmentedLog.LOGGER.warn("Error closing {}: {}", file.name(), e.toString());
       }
     }

@@ -40,7 +40,8 @@ public final class LogWriter {
    * Creates a writer at the end of the AOF.
    *
    * @param wholeCrc the checksum of the open segment's existing content
-   * @param original the source for rewriting bytes after a failed fsync
+   * @param original the in-memory copy of the stream, from which bytes are written again after a
+   *     failed fsync
    */
   LogWriter(SegmentedLog log, Segment open, int wholeCrc, LogSyncer.Original original)
       throws IOException {
@@ -85,8 +86,9 @@ public final class LogWriter {
   }
 
   /**
-   * Whether {@link #raiseBarrier} must run again, because another segment has been flagged as one
-   * that stock Redis would apply to the wrong database.
+   * Whether a segment has been flagged as unsafe for stock Redis since the last {@link
+   * #raiseBarrier}, which must then run again. A segment is unsafe if Redis would apply it to the
+   * wrong database.
    */
   boolean isMisreadNew() {
     return barrierMisread != log.stockBarrier().misread();
@@ -104,9 +106,9 @@ public final class LogWriter {
 
   /** Writes all remaining bytes. They then survive a process crash and are visible to readers. */
   synchronized void write(ByteBuffer bytes) throws IOException {
-    // Another program may have deleted the empty segment file, which FileChecks then recreated. Our
-    // handle still points to the deleted file, so open the new one. If that file is gone too, keep
-    // the old handle; the AOF is repaired later.
+    // If another program deleted the empty segment file, FileChecks has created a new one. Open the
+    // new file, because our handle still points to the deleted one. If the new file is gone too,
+    // keep the old handle; the AOF is repaired later.
     if (written == open.start() && open.isRecreated() && store.exists(open.fileName())) {
       file = store.open(open.fileName());
       syncer.reopened(new LogSyncer.OpenFile(open, file));

@@ -14,12 +14,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments at the end of the AOF that the disk has lost although they were fsynced. A segment
- * counts as lost in two cases: the manifest lists it but its file is missing, or its file is empty
- * and the segment before it is truncated. This record does not cover gaps in the middle of the AOF.
+ * Lists the segments at the end of the AOF that were fsynced, but that the disk has lost anyway.
+ * Gaps in the middle of the AOF are not included. Both lists are sorted by offset.
  *
- * @param missing the listed but missing segments, sorted by offset
- * @param empty the empty segments that follow lost data, sorted by offset
+ * @param missing the segments that are in the manifest but have no file
+ * @param empty the empty segments that follow a truncated segment
  */
 record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
   static LostEnd of(

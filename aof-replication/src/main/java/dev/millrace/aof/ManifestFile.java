@@ -12,9 +12,9 @@ import java.util.Objects;
  * Holds the current manifest of an open AOF. All manifest updates go through this class. The file
  * is updated first, then the in-memory copy.
  *
- * <p>On a full disk, startup may have deferred writing its own manifest ({@link LateSteps}).
- * Deferred steps run before any update, so that they cannot later overwrite it with that older
- * manifest.
+ * <p>If the disk was full at startup, a manifest write from recovery may still be pending ({@link
+ * LateSteps}). Every update runs the pending steps first. Otherwise the old manifest could later
+ * overwrite the new one.
  *
  * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #isListed} is thread-safe.
  */
@@ -68,9 +68,9 @@ final class ManifestFile {
   /**
    * Creates or replaces the manifest, so that it lists this base and the segments after it.
    *
-   * <p>If that fails, the base file is deleted unless a manifest refers to it. The old manifest may
-   * list a base of the same name, or the new manifest may already be in place because only the
-   * final fsync failed.
+   * <p>If the manifest cannot be written, this method deletes the base file. There are two
+   * exceptions, in which a restart needs the file: the old manifest lists a base with the same
+   * name, or the new manifest is already in place and only its final fsync failed.
    */
   void setBase(BaseName base, Segment[] segments) throws IOException {
     Manifest with = LogFiles.manifestOf(manifest, base, segments);
@@ -83,8 +83,9 @@ final class ManifestFile {
       throw e;
     }
     if (!listed) {
-      // A restart can now load this AOF, so delete the replicas-only marker file. If that throws,
-      // the AOF still counts as having no base, and the server writes another one.
+      // A restart can now load this AOF, so delete the marker file that says otherwise. If the
+      // deletion throws, the AOF still counts as having no base, and the server retries with a new
+      // base snapshot.
       store.delete(LogFiles.REPLICAS_ONLY);
       listed = true;
     }

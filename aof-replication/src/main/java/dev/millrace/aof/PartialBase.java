@@ -85,8 +85,8 @@ public final class PartialBase implements WritableByteChannel {
   }
 
   /**
-   * Creates a partial base in an unlinked file. Returns null unless the directory is writable and
-   * has room for twice the base's size.
+   * Creates a partial base in an anonymous file, which disappears when it is closed. Returns null
+   * if the directory is not writable, or if its free space is less than twice the base's size.
    */
   public static @Nullable PartialBase createNameless(Path directory, BaseIdentity base)
       throws IOException {
@@ -126,8 +126,9 @@ public final class PartialBase implements WritableByteChannel {
 
   private void cutToLastFsync() throws IOException {
     long bytes = Math.min(openFile().size(), base.bytes());
-    // Round down to the last completed fsync. An fsync is known to be complete only if at least one
-    // byte was written after it, so subtract 1 first.
+    // Round the length down to the last completed fsync. If the file ends exactly where an fsync
+    // was due, that fsync may not have finished. Subtracting 1 selects the previous fsync in that
+    // case.
     position = Math.max(0, bytes - 1) / fsyncBytes() * fsyncBytes();
     openFile().truncate(position);
   }

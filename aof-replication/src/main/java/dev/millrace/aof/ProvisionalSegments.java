@@ -12,14 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest segments, which the manifest does not list yet. They exist because the journal starts
- * a new segment at once, while {@link LogSyncer} lists it only after fsyncing the previous one.
+ * The newest segments, which the manifest does not list yet. The journal writes to a new segment at
+ * once. But {@link LogSyncer} adds the segment to the manifest only after fsyncing the previous
+ * one.
  *
  * <p>After a process crash, these segments are a valid part of the AOF. After a power cut, a
  * segment may be torn. Recovery then discards all segments after the torn one, which is safe
  * because none of their data counted as durable.
  *
- * @param unsealed the manifest's last segment and all later ones; empty if there are no later ones
+ * @param unsealed the unlisted segments, preceded by the last listed one; empty if the manifest
+ *     lists the newest segment
  */
 record ProvisionalSegments(List<SegmentName> unsealed) {
   static ProvisionalSegments of(LogFiles files, @Nullable Manifest listed) {
@@ -37,9 +39,9 @@ record ProvisionalSegments(List<SegmentName> unsealed) {
   }
 
   /**
-   * Returns the segments that follow the first torn or missing segment, oldest first. Segments that
-   * the ledger records as fsynced are not examined. A crash cannot tear those, so any damage in
-   * them is corruption.
+   * Returns the segments that follow the first torn or missing segment, oldest first. A segment
+   * that the ledger records as fsynced never counts as torn. A crash cannot damage such a segment,
+   * so damage there means corruption.
    */
   List<SegmentName> afterTorn(SegmentStore store, StreamScanner scanner, LedgerState state)
       throws IOException {

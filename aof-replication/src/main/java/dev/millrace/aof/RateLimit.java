@@ -17,17 +17,21 @@ import java.util.function.LongSupplier;
  * <p>Owned by: any thread that does such work.
  */
 public final class RateLimit {
-  /** Maximum step size while a limit is set; low rates use smaller steps. */
+  /**
+   * The most bytes that rate-limited work processes between two pauses. At low rates it processes
+   * fewer.
+   */
   static final long STEP_BYTES = 64 << 10;
 
   private static final long STEPS_PER_SECOND_MIN = 16;
 
-  // If a thread sleeps too long, later steps wait less to make up for it, but by at most this much.
-  // Catching up on more would cause a burst.
+  // A thread may sleep longer than intended. Its next waits are then shortened to make up for the
+  // lost time. At most this much time is made up, to avoid a burst.
   private static final long LATE_NANOS_MAX = 2_000_000;
   private static final long SECOND_NANOS = 1_000_000_000;
 
-  // Sleep in short intervals, so that cancelled work frees its thread even at a low rate.
+  // How often a sleeping thread checks whether its work was cancelled. At a low rate, waiting out
+  // the whole sleep would tie up the thread for too long.
   private static final long POLL_NANOS = 10_000_000;
 
   private final LongSupplier bytesPerSecond;
@@ -54,8 +58,9 @@ public final class RateLimit {
   }
 
   /**
-   * Counts {@code bytes} against the limit, then sleeps until more work is allowed or {@code
-   * inVain} returns true.
+   * Counts {@code bytes} against the limit, then sleeps until more work is allowed.
+   *
+   * @param inVain returns true if the work was cancelled, which ends the sleep early
    */
   public void keep(long bytes, BooleanSupplier inVain) {
     sleep(environment, done(bytes), inVain);
@@ -86,8 +91,9 @@ public final class RateLimit {
       return 0;
     }
     long now = environment.nanoTime();
-    // Charge at most one second per step. Under a very low limit, dueNanos could otherwise move far
-    // into the future, and all threads would keep waiting even after the limit was raised.
+    // Let one step delay the next by at most one second. Under a very low limit, dueNanos could
+    // otherwise move far into the future, and all threads would keep waiting even after the limit
+    // was raised.
     long cost = Math.min(SECOND_NANOS, Math.round((double) bytes * SECOND_NANOS / rate));
     long due =
         dueNanos.updateAndGet(before -> Math.max(before - now, -LATE_NANOS_MAX) + now + cost);

@@ -7,11 +7,11 @@ import java.util.zip.CRC32C;
 /**
  * The state of an AOF directory after recovery.
  *
- * @param listed whether it has a manifest
- * @param segments oldest first; the last is open
+ * @param listed whether the directory has a manifest
+ * @param segments oldest first; the last is open for appending
  * @param bases newest first
  * @param openCrc checksum of the open segment's content
- * @param late steps deferred because the disk was full
+ * @param late the disk operations that were deferred because the disk was full
  */
 record RecoveredLog(
     Manifest manifest,

@@ -5,8 +5,8 @@ package dev.millrace.aof;
  *
  * @param asMaster whether the server starts as a master and therefore needs a new replication ID
  *     (law L5); a replica keeps its master's ID for PSYNC
- * @param loadTruncated whether to load an AOF that has lost an fsynced tail, instead of refusing to
- *     start. A torn tail left by a crash is always truncated
+ * @param loadTruncated whether to start even if fsynced data is missing at the end of the AOF. This
+ *     option does not affect a torn tail left by a crash, which recovery always truncates
  */
 public record RecoveryTerms(boolean asMaster, boolean loadTruncated) {
   /** The server's default settings. */

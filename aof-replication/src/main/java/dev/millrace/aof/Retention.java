@@ -37,9 +37,9 @@ final class Retention {
   private Retention() {}
 
   /**
-   * Whether an in-memory AOF has grown so far past {@code end} that it must drop the older data to
-   * bound its memory (law L7). This applies even if a slow reader still needs that data; the reader
-   * must then start over.
+   * Whether an in-memory AOF must drop its data before offset {@code end}, because too much has
+   * been written since (law L7). The data is dropped even if a slow reader still needs it. That
+   * reader must then start over.
    */
   static boolean isTooMuch(long end, long written) {
     return written - end > UNSENT_MEMORY_BYTES_MAX;
@@ -170,13 +170,14 @@ final class Retention {
   }
 
   /**
-   * Whether to delete the oldest base snapshot before the oldest segment, which ends at {@code
-   * end}. This is the case if the segment comes after that base, because the base would be useless
-   * without it.
+   * Whether to delete the oldest base snapshot instead of the oldest segment. The result is true if
+   * the segment follows that base, because the base would be useless without the segment.
    *
-   * <p>With automatic retention, the base also goes first if disk space is short and the segment is
-   * still worth keeping. A segment is worth keeping while a partial resync from it is cheaper than
-   * a full sync.
+   * <p>With the automatic size limit, the result is also true if disk space is short and the
+   * segment is still worth keeping. A segment is worth keeping while a partial resync from it is
+   * cheaper than a full sync.
+   *
+   * @param end the end offset of the oldest segment
    */
   static boolean isBaseFirst(
       Reason reason, long end, List<BaseInfo> bases, long written, LogOptions options) {
@@ -188,8 +189,8 @@ final class Retention {
   }
 
   /**
-   * Whether a replica's {@link Claim} still applies: the replica has missed at most {@code
-   * sizeLimit} bytes.
+   * Whether segments are still kept for a replica. Its {@link Claim} expires when the AOF has grown
+   * by more than {@code sizeLimit} bytes since the replica disconnected.
    */
   static boolean isInForce(Claim claim, Segment[] segments, long written, long sizeLimit) {
     return missedBytes(claim, segments, written) <= sizeLimit;
@@ -210,8 +211,8 @@ final class Retention {
   }
 
   /**
-   * Returns how much more can be written before a replica's {@link Claim} expires or disk space
-   * runs short.
+   * Returns how far the stream can grow before segments that a replica needs may be deleted. They
+   * may be deleted once disk space runs short or the replica's {@link Claim} expires.
    */
   static Headroom headroom(
       Claim claim,
@@ -260,9 +261,9 @@ final class Retention {
       long nowMillis) {
     long usedBytes = storedBytes(segments, segment.start(), end);
     if (!options.isRetentionAuto() && options.basesKept() > 1) {
-      // Old bases count towards a configured retention size. A base that is newer than this segment
-      // is deleted only after the segment, and so uses up part of the limit until then. Add the
-      // size of the largest such base.
+      // Old base snapshots count towards a configured size limit. A base that is newer than this
+      // segment stays on disk longer than the segment does, and so leaves less room for it. Count
+      // the largest such base as used space.
       long segmentEnd = segment.end(end);
       usedBytes +=
           bases.stream()

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The background scrubber of an AOF. Each step compares file metadata ({@link FileStamp}) to detect
- * changes by other programs quickly. Each step also verifies a few checksums, to detect disk
- * corruption eventually.
+ * Checks an AOF's files in the background, in small steps. Each step compares the metadata ({@link
+ * FileStamp}) of many files, which quickly reveals changes by other programs. Each step also
+ * verifies a small amount of data against its checksum, which over time reveals disk corruption.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -18,8 +18,8 @@ public final class Scrub {
   private static final int STAMPS_PER_STEP = 256;
   private static final long WHOLE_FILE_PERIOD_MILLIS = TimeUnit.HOURS.toMillis(6);
 
-  // The open segment is verified again and again as it grows. The pause between two verifications
-  // is 1 s per MB of its size, and at least 5 s.
+  // The open segment is verified repeatedly as it grows. The interval is 1 s for each MB in the
+  // segment, but at least 5 s.
   private static final long OPEN_BYTES_PER_MILLI = 1000;
   private static final long OPEN_PERIOD_MILLIS_MIN = 5000;
 
@@ -99,8 +99,8 @@ public final class Scrub {
   }
 
   /**
-   * Starts verifying the least recently verified file. Files that were never verified come first,
-   * newest first.
+   * Starts verifying the next file that is due, or returns null if none is. Prefers the newest file
+   * that was never verified, and then the file whose last verification is oldest.
    */
   private @Nullable Verification beginNext(List<CheckedFile> files) throws IOException {
     long now = log.nowMillis();

@@ -10,9 +10,10 @@ import java.nio.ByteBuffer;
  * Copies the backlog to a {@link LogWriter}. Every write ends either after a complete command or
  * transaction, or at the end of a disk sector.
  *
- * <p>If a write ended in the middle of both a sector and a value, a power cut could leave zeros in
- * the rest of that sector. Zeros inside a value are valid RESP, so recovery would not notice them.
- * Even short commands would then need a checksum ({@link Proof}).
+ * <p>This rule matters after a power cut, when lost bytes read as zeros. Zeros inside a value are
+ * valid RESP, so recovery can detect them only with a checksum ({@link Proof}). Without the rule, a
+ * value could lose just the last few bytes of a sector, so even short commands would need a
+ * checksum.
  *
  * <p>Owned by: journal thread.
  */
@@ -32,8 +33,9 @@ final class SectorFeed {
   }
 
   /**
-   * Writes the next chunk before {@code end}, which must be a command or transaction boundary. The
-   * call may be retried after an exception.
+   * Writes the next chunk of the stream. The call may be retried after an exception.
+   *
+   * @param end the offset at which writing must stop; a command or transaction boundary
    */
   void writeNext(long end) throws IOException {
     if (joined.limit() == 0) {

@@ -29,8 +29,8 @@ final class Segment extends CheckedFile {
   private final long savedBytes;
   private final AtomicInteger readers = new AtomicInteger();
   private volatile Form form;
-  // This field need not be volatile. seal() sets it before writing the volatile field "content",
-  // which makes it visible to other threads.
+  // This field need not be volatile. seal() sets it and then writes the volatile field "content". A
+  // thread that sees the new content therefore also sees this time.
   private long sealedMillis;
   private volatile Content content = new Content(0, 0, false);
   private volatile boolean recreated;
@@ -94,7 +94,10 @@ final class Segment extends CheckedFile {
     readers.decrementAndGet();
   }
 
-  /** Whether a {@link SegmentSource} is using the segment and may open its file by name. */
+  /**
+   * Whether a {@link SegmentSource} is reading the segment. If so, the segment must not be
+   * compressed, because the reader may be about to open the uncompressed file.
+   */
   boolean hasReaders() {
     return readers.get() > 0;
   }
@@ -114,8 +117,8 @@ final class Segment extends CheckedFile {
   }
 
   /**
-   * Returns the expected length and checksum. For the open segment, both end at the last
-   * checkpoint.
+   * Returns the expected length and checksum. For the open segment, they cover only the bytes up to
+   * the last checkpoint.
    */
   @Override
   Content content() {
@@ -157,7 +160,10 @@ final class Segment extends CheckedFile {
     content = new Content(end - start(), checksum, true);
   }
 
-  /** Records that the empty file was deleted and has been recreated. */
+  /**
+   * Records that the segment's file was recreated, because another program deleted it while it was
+   * still empty.
+   */
   void markRecreated() {
     recreated = true;
   }

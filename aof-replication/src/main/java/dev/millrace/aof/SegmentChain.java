@@ -133,8 +133,8 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
   }
 
   /**
-   * Collects segments backwards from {@code from} until a gap. Segments before a gap are unusable
-   * (law L2).
+   * Returns the contiguous segments that lead up to the given offset, oldest first. Omits any
+   * segments before a gap, because they are unusable (law L2).
    */
   private static List<Link> older(List<Link> all, long from) {
     List<Link> older = new ArrayList<>();
@@ -153,7 +153,10 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
     return older;
   }
 
-  /** Returns a manifest of exactly the needed files, preserving existing sequence numbers. */
+  /**
+   * Returns a manifest that lists exactly the files that a restart needs. Files that were already
+   * listed keep their sequence numbers.
+   */
   Manifest manifest(@Nullable Manifest listed, @Nullable BaseName base, SegmentName open) {
     Manifest with = listed;
     if (with == null) {

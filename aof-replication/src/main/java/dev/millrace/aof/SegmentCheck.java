@@ -31,7 +31,8 @@ final class SegmentCheck {
   private final int wholeCrc;
   // End of the last complete command; computed only for the open segment.
   private final long wholeUnitsEnd;
-  // End offset without trailing zeros, which are unwritten or lost bytes.
+  // The offset after the last non-zero byte. Trailing zeros stand for data that was lost or never
+  // written.
   private final long bytesEnd;
 
   private SegmentCheck(
@@ -44,8 +45,8 @@ final class SegmentCheck {
   }
 
   /**
-   * Reads a segment once: checksums a sealed segment, or finds the open segment's last complete
-   * command.
+   * Reads a segment in one pass. For a sealed segment, computes the checksum. For the open segment,
+   * finds the end of the last complete command.
    */
   static SegmentCheck read(
       SegmentStore store, SegmentChain.Link link, StreamScanner scanner, boolean open)
@@ -177,8 +178,8 @@ final class SegmentCheck {
   }
 
   /**
-   * Returns the offsets of the commands before {@code end} in which a power cut may have zeroed a
-   * disk sector.
+   * Returns the offsets of the commands that a power cut may have corrupted: they have no checksum,
+   * and contain zeros that look like a lost disk sector. Searches only up to {@code end}.
    */
   List<Long> doubtfulCommands(LedgerState state, StreamScanner scanner, long end)
       throws IOException {
@@ -258,8 +259,8 @@ final class SegmentCheck {
   }
 
   /**
-   * Fsyncs the segment without rewriting it, and only logs a warning if the disk is full. This is
-   * the fallback while {@link #forceAnew} has to wait for free space.
+   * Fsyncs the segment without rewriting it. Used when the disk is too full for {@link #forceAnew}.
+   * If even the fsync fails for lack of space, logs a warning instead of throwing.
    */
   void forceIfPossible() throws IOException {
     try {

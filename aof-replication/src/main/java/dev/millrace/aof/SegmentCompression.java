@@ -27,8 +27,8 @@ public final class SegmentCompression {
   private final SegmentStore store;
   private final HeldSegments segments;
 
-  // Segments from this offset on stay uncompressed for a pending rollback. Written by the rollback
-  // thread.
+  // Segments from this offset on must not be compressed, because a pending rollback needs them. The
+  // rollback thread sets this field.
   private volatile long plainFrom = Long.MAX_VALUE;
 
   SegmentCompression(SegmentedLog log, HeldSegments segments) {

@@ -41,7 +41,8 @@ public final class SegmentFiles {
   }
 
   /**
-   * Decompresses a segment to its plain file. The caller deletes the compressed file.
+   * Writes the uncompressed (plain) file of a compressed segment. The caller deletes the compressed
+   * file.
    *
    * <pre>
    * 1. decode into a temporary file, fsync it,   crash: a temporary file, removed at startup
@@ -49,8 +50,8 @@ public final class SegmentFiles {
    * 2. rename it, fsync the directory            crash: both files exist; the plain one is used
    * </pre>
    *
-   * @param bytesMax maximum bytes to decode; with 0 the compressed file is not read and may be
-   *     corrupt
+   * @param bytesMax maximum bytes to decode. With 0 the result is an empty file, even if the
+   *     compressed file is corrupt
    */
   static void expand(SegmentStore store, SegmentName name, long bytesMax) throws IOException {
     store.delete(EXPANDING);

@@ -11,7 +11,10 @@ import dev.millrace.aof.files.SegmentFile;
  * @param offset replication offset of the first byte
  */
 public record SegmentPiece(SegmentFile file, long filePosition, long bytes, long offset) {
-  /** Whether the file is compressed: its bytes can be read, but not sent by {@code sendfile}. */
+  /**
+   * Whether the bytes come from a compressed file. They must then be read through the decoder, and
+   * cannot be sent by {@code sendfile}.
+   */
   public boolean isDecoded() {
     return file instanceof CompressedSegment;
   }

@@ -8,7 +8,10 @@ import java.lang.foreign.Arena;
 public final class SegmentReplay {
   private SegmentReplay() {}
 
-  /** Replays the written bytes in {@code [from, to)}. A segment must start at {@code from}. */
+  /**
+   * Replays the range {@code [from, to)} of the AOF. The range must begin at the start of a
+   * segment.
+   */
   public static void of(SegmentedLog log, long from, long to, ReplayTarget target)
       throws IOException {
     for (SegmentInfo segment : log.segments()) {

@@ -84,8 +84,8 @@ public final class SegmentSource implements AutoCloseable {
     Check.that(maxBytes > 0, "a piece has at least one byte");
     long written = log.writtenOffset();
     Segment current = current(written);
-    // Stop at the segment's end as well as at the written offset. The journal may have just sealed
-    // this segment and moved on to the next one.
+    // Do not read past this segment's end. The written offset may lie beyond it, if the journal has
+    // just moved on to the next segment.
     long bytes = current == null ? 0 : Math.min(current.end(written), written) - offset;
     if (current == null || bytes <= 0) {
       return null;
@@ -103,11 +103,12 @@ public final class SegmentSource implements AutoCloseable {
   }
 
   /**
-   * Returns the verified zstd frames that begin exactly at {@link #offset}. After sending the
-   * frames, {@link #advance} by their uncompressed length.
+   * Returns the next part of a compressed segment as verified zstd frames, which can be sent
+   * without decompression. After sending the frames, call {@link #advance} with their uncompressed
+   * length.
    *
-   * <p>Returns null in an uncompressed segment, in the middle of a frame, or if the first frame
-   * ends after {@code endOffset}. Use {@link #next} in those cases.
+   * <p>Returns null if the segment is uncompressed, if {@link #offset} is in the middle of a frame,
+   * or if the first frame ends after {@code endOffset}. Use {@link #next} in those cases.
    *
    * @param storedBytesMax maximum compressed size of the result, unless the first frame alone is
    *     larger
@@ -169,9 +170,9 @@ public final class SegmentSource implements AutoCloseable {
   }
 
   /**
-   * Opens a backlog reader at this source's offset. Returns null if the receiver lags by more than
-   * {@code nearBytes} or the offset is not in the backlog. On success the caller should close this
-   * source.
+   * Switches from disk to memory: returns a backlog reader that continues at this source's offset.
+   * The caller should then close this source. Returns null if the receiver lags by more than {@code
+   * nearBytes}, or if the offset is not in the backlog.
    */
   public @Nullable BacklogReader handOver(Backlog backlog, long nearBytes) {
     if (backlog.publishedOffset() - offset > nearBytes) {
@@ -184,8 +185,8 @@ public final class SegmentSource implements AutoCloseable {
     closeFile();
     Segment next = segments.addReader(offset);
     if (next == null) {
-      // The segment has been deleted. If retention deleted it, it revoked our Pin first, and
-      // requireHeld() throws an error that gives the reason.
+      // The segment has been deleted. If a retention limit was the cause, our Pin was revoked, and
+      // requireHeld() throws an error that names the limit.
       requireHeld();
       throw new IOException("the AOF no longer contains offset " + offset);
     }

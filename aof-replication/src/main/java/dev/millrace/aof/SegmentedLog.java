@@ -72,7 +72,7 @@ public final class SegmentedLog implements AutoCloseable {
   // Start offset of the newest segment that has been added to the manifest.
   private long listedUpTo;
   private @Nullable LogWriter writer;
-  // Checksum of the open segment; valid while there is no writer.
+  // Checksum of the open segment, saved for the next LogWriter. Stale while a writer is open.
   private int openCrc;
 
   // Immutable values that are replaced whole; read by any thread.
@@ -191,8 +191,8 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Returns the disk space that would be free after deleting the files that are kept only for
-   * replicas, as of the last check. Any thread.
+   * Returns the free disk space plus the size of the files that are kept only for replicas. The
+   * value dates from the last retention check. Any thread.
    */
   public long roomBytes() {
     return segments.roomBytes();
@@ -292,7 +292,7 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Sets the replica positions that retention should keep, replacing the previous list. Any thread.
+   * Replaces the list of replica offsets. Segments that those replicas need are kept. Any thread.
    */
   public void claim(List<Claim> claims) {
     segments.claim(claims);
@@ -309,8 +309,8 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Opens the AOF for reading from {@code offset} on, or returns null if the offset is deleted.
-   * Only sealed segments are verified, which keeps frequent short reads cheap.
+   * Opens the AOF for reading from {@code offset} on, or returns null if the offset is deleted. To
+   * keep frequent short reads cheap, does not verify the open segment's checksum.
    */
   public @Nullable SegmentSource openTransfer(long offset) {
     return SegmentSource.open(
@@ -386,8 +386,8 @@ public final class SegmentedLog implements AutoCloseable {
   void changeHistory(long offset, ReplicationHistory newHistory, JournalHealth health)
       throws IOException {
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory));
-    // Fsync the new ID now, or a crash could leave the next writes recorded under the old ID. A
-    // copy of this AOF may continue under that ID with different writes (law L5).
+    // Fsync the new ID before the next write, or a crash could leave that write under the old ID. A
+    // server started from a copy of this AOF may use the old ID for other writes (law L5).
     health.withRoom(ledger::sync);
     history = newHistory;
   }

@@ -57,9 +57,9 @@ public final class StockBarrier {
   }
 
   /**
-   * Finds the newest segment that does not begin with a SELECT, and returns a copy of the manifest
-   * that flags it as unsafe for stock Redis. Such a segment is safe only if it starts in database
-   * 0. Use this method when the database is unknown.
+   * Returns a copy of the manifest in which the newest segment without a leading SELECT is flagged
+   * as unsafe for stock Redis. Redis would apply that segment to database 0, which may be wrong.
+   * Use this method when it is unknown which database each segment starts in.
    */
   static Manifest suspect(SegmentStore store, Manifest manifest) throws IOException {
     Manifest plain = new Manifest(manifest.base(), manifest.baseSequence(), manifest.segments());
@@ -109,19 +109,24 @@ public final class StockBarrier {
   }
 
   /**
-   * Appends the lines that make stock Redis refuse the manifest, if they are needed and not there
-   * yet. Call before the journal writes to {@code segment}.
+   * Call before the journal writes to a segment. If stock Redis would then load wrong data, this
+   * method appends a line to the manifest that makes Redis refuse to start. No line is appended
+   * twice.
    */
   synchronized void raiseFor(long segment) throws IOException {
     newestSegment = segment;
     try {
       appendMissing(Manifest.fileName(logName));
     } catch (NoSuchFileException deleted) {
-      // The manifest was deleted. The barrier lines are added when the manifest is rewritten.
+      // Another program has deleted the manifest. write() adds the missing lines when it recreates
+      // the file.
     }
   }
 
-  /** Replaces the manifest file, including any barrier lines that are still needed. */
+  /**
+   * Replaces the manifest file. If the AOF is still unsafe for stock Redis, the new file includes
+   * the lines that make Redis refuse it.
+   */
   void write(Manifest manifest) throws IOException {
     Manifest next = manifest.misreadAt(misread());
     String temporary = next.writeTemporary(store, logName);

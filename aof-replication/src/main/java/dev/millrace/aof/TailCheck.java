@@ -15,20 +15,21 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * The result of checking the tail of a segment. The ledger has no checksum for the tail, so each
- * long command is compared with the checksum that precedes it in the stream ({@link Proof}).
+ * The result of checking the tail of a segment for damage from a power cut. The ledger has no
+ * checksum for the tail, so each long command is compared with the checksum that precedes it in the
+ * stream ({@link Proof}).
  *
- * @param torn the offset of the first command that fails its checksum
- * @param doubtful the offsets of suspect commands before any torn one. They have no checksum, and
- *     contain zeros that look like a lost disk sector. Recovery must keep these commands, because a
- *     client may really have written the zeros and they may have been fsynced
+ * @param torn the offset of the first command that fails its checksum; the check stops there
+ * @param doubtful the offsets of commands that have no checksum, and contain zeros that look like a
+ *     lost disk sector. Recovery must keep these commands, because they may be intact, fsynced
+ *     writes whose values really contain zeros
  */
 public record TailCheck(OptionalLong torn, List<Long> doubtful) {
 
   /**
-   * A disk sector that ends in these zeros may have been lost in a power cut. The start of the
-   * sector is not checked. If another program wrote the AOF, it may have filled the sector in two
-   * writes, of which only the second was lost.
+   * A disk sector that ends in these zeros may have been lost in a power cut. Only the end is
+   * checked, because the start may have survived: if another program wrote the AOF, it may have
+   * filled the sector in two writes and lost only the second.
    */
   private static final MemorySegment ZEROED_SECTOR_END = MemorySegment.ofArray(new byte[64]);
 

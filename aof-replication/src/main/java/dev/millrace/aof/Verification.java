@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: one thread at a time, never the executor.
  */
 final class Verification {
-  // Read in pieces that stay in the CPU's cache: mapping a file costs a fault for each page.
+  // Read the file in chunks that fit the CPU cache. mmap would be slower, because it causes a page
+  // fault for each page.
   private static final int READ_BYTES = 256 << 10;
 
   private final SegmentStore store;

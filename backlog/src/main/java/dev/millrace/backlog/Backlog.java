@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The most recent part of the replication stream, in memory, with one writer and many readers. The
- * blocks that have not been trimmed yet are called the window.
+ * writer appends to fixed-size blocks and trims the oldest ones. The blocks that have not been
+ * trimmed yet are called the window.
  *
  * <pre>
  *   heldStart                                      published      appended
@@ -21,18 +22,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Law L2: blocks are contiguous, readers see nothing past {@link #publishedOffset}, and
  * published ≤ appended.
  *
- * <p>Law L3: nothing at or after a {@link Hold} is trimmed, and a block is not reused while a
- * reader or {@link BlockSlice} references it.
+ * <p>Law L3: nothing at or after the offset of a {@link Hold} is trimmed, and a block is not reused
+ * while a reader or {@link BlockSlice} references it.
  *
- * <p>Law L7: the window retains the last {@code retainBytes} and grows while a hold lags. At the
- * size limit, {@link #hasRoom} returns false. Trimmed blocks that are still being read may use the
- * same amount again, so the total is at most twice the limit. One append may exceed the limit,
- * because an executed command cannot be undone.
+ * <p>Law L7: the window normally covers the last {@code retainBytes} of the stream. It grows while
+ * a hold protects older bytes. When it reaches the size limit, {@link #hasRoom} returns false. The
+ * same limit applies separately to trimmed blocks that are still being read, so the total is at
+ * most twice the limit. One append may exceed the limit, because an executed command cannot be
+ * undone.
  *
- * <p>Appended bytes become visible through a release store of the published offset, which readers
- * load with acquire. Only the writer may call {@link #append}, {@link #publish}, {@link #hasRoom},
- * {@link #retain} and {@link #trim}; the other methods are thread-safe. Lock-free; appending
- * allocates only when the window grows.
+ * <p>The writer stores the published offset with release semantics, and readers load it with
+ * acquire semantics. Readers therefore see all bytes before that offset. Only the writer may call
+ * {@link #append}, {@link #publish}, {@link #hasRoom}, {@link #retain} and {@link #trim}; the other
+ * methods are thread-safe. Lock-free; appending allocates only when the window grows.
  *
  * <p>Owned by: executor thread.
  */
@@ -80,8 +82,8 @@ public final class Backlog implements AutoCloseable {
   private volatile long heldStart;
 
   /**
-   * Target offset of the current or last trim. {@link #tryHold} reads it to detect a concurrent
-   * trim.
+   * The offset up to which the writer is about to trim, or has last trimmed. {@link #tryHold} reads
+   * this field to detect a concurrent trim.
    */
   private volatile long trimIntent;
 
@@ -139,9 +141,9 @@ public final class Backlog implements AutoCloseable {
     if (holdsStart() < published) {
       return false;
     }
-    // Every Hold has caught up. One of them may have done so after the trim above, so trim again.
-    // If nothing is left to trim, accept the bytes even beyond the limit, because waiting would not
-    // free any space.
+    // Every Hold has reached the published offset, so none prevents trimming. Trim again, because a
+    // Hold may have advanced since the trim above. If nothing is left to trim, accept the bytes
+    // even beyond the limit, because waiting would not free any space.
     boolean moreToTrim = trim();
     return windowBytes() + bytes <= limit || (!moreToTrim && holdsStart() >= published);
   }
@@ -195,8 +197,8 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Sets the number of bytes retained for future readers. {@link #limitBytes} changes by the same
-   * amount.
+   * Sets how many recent bytes the backlog keeps for future readers. Raising or lowering this size
+   * moves the size limit ({@link #limitBytes}) by the same amount.
    */
   public void retain(long bytes) {
     assert isWriter();
@@ -206,8 +208,9 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Trims blocks that neither {@code retainBytes} nor a {@link Hold} protects, and reclaims
-   * unreferenced blocks. Handles only a few blocks per call. Also called by {@link #publish}.
+   * Drops the blocks that are older than the last {@code retainBytes} of the stream, unless a
+   * {@link Hold} still needs them. Also frees the dropped blocks that no reader uses any more. Each
+   * call handles only a few blocks. {@link #publish} calls this method too.
    *
    * @return true if more can be trimmed immediately
    */
@@ -422,7 +425,7 @@ public final class Backlog implements AutoCloseable {
     trimIntent = end;
     if (end > holdsStart()) {
       // Another thread has just added a hold on this block, so cancel the trim. That thread may
-      // have seen trimIntent and backed off too, but we cannot know that here.
+      // notice our trimIntent and withdraw its hold, but we cannot rely on that.
       trimIntent = before;
       return false;
     }

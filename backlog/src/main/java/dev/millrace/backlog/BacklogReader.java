@@ -65,9 +65,9 @@ public final class BacklogReader implements AutoCloseable {
   }
 
   /**
-   * Returns the same bytes as {@link #next(int, long)} in a reused buffer, without advancing or
-   * allocating per read. The caller must not modify the bytes, and must finish with them before
-   * calling {@link #advance}.
+   * Like {@link #next(int, long)}, but does not advance the reader. The returned buffer is reused,
+   * which avoids an allocation per read. The caller must not modify the bytes, and must finish with
+   * them before calling {@link #advance}.
    */
   public @Nullable ByteBuffer peek(int maxBytes, long limitOffset) {
     int length = prepareRead(maxBytes, limitOffset);

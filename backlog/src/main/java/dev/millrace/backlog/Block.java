@@ -16,9 +16,11 @@ import java.nio.ByteBuffer;
  * </pre>
  *
  * While the backlog is open, only {@link #tryReclaim} takes the count from 1 to 0, so memory is
- * never overwritten during a read. The index in which a reader finds a block may be stale. The
- * reader therefore takes a reference first and then checks {@link #number}, which changes only at
- * count 0.
+ * never overwritten during a read.
+ *
+ * <p>A block may be reused for newer bytes just after a reader has found it in the {@link
+ * BlockIndex}. The reader therefore first takes a reference, and then checks that the block still
+ * has the expected {@link #number}. The number cannot change while the block is referenced.
  *
  * <p>Only the backlog's writer may write to the block or call {@link #begin}, {@link #tryReclaim}
  * and {@link #abandon}. Any thread may call {@link #tryRetain}, {@link #retain} and {@link
@@ -104,8 +106,8 @@ final class Block {
   void release() {
     int before = (int) REFERENCES.getAndAdd(this, -1);
     if (before <= 1) {
-      // This was the last reference, which is legal only after the backlog has closed. An open
-      // backlog keeps a reference of its own, and drops it only through tryReclaim().
+      // We released the last reference, so unmap the block. This can happen only after the backlog
+      // has closed: an open backlog has its own reference, which only tryReclaim() drops.
       Check.that(before == 1 && abandoned, "a block with %d references was released", before);
       BlockMemory.unmap(address, bytes);
     }

@@ -6,12 +6,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps block numbers to blocks: slot = number modulo the slot count, a power of two. The backlog's
- * blocks have consecutive numbers and never outnumber the slots, so there are no collisions.
+ * Finds a backlog block by its number. Block n is stored in an array at index n modulo the array's
+ * length, which is a power of two. There are no collisions, because the blocks have consecutive
+ * numbers and the array grows when it is full.
  *
- * <p>A reader may use an array that a resize has just replaced. This is safe for three reasons: a
- * block is inserted before its bytes are published, a replaced array is never written again, and
- * the reader validates the block number ({@link Block#tryRetain}).
+ * <p>A reader may still use the old array after a resize. This is safe for three reasons: a block
+ * is inserted before its bytes are published, the old array is never written again, and the reader
+ * validates the block number ({@link Block#tryRetain}).
  *
  * <p>Any thread may call {@link #find}. Owned by: the backlog's writer.
  */
@@ -43,8 +44,10 @@ final class BlockIndex {
   }
 
   /**
-   * Appends a block to the index, which currently holds {@code count} blocks numbered from {@code
-   * first}.
+   * Adds the newest block to the index.
+   *
+   * @param first the number of the oldest block in the index
+   * @param count how many blocks the index holds before this call
    */
   void put(long number, Block block, long first, int count) {
     @Nullable Block[] array = slots;

@@ -62,9 +62,9 @@ public final class BlockSlice implements AutoCloseable {
   }
 
   /**
-   * Returns a new direct buffer over the bytes, with position 0 and limit {@link #lengthBytes},
-   * valid until {@link #release}. Do not write to it: it is writable only because transports cannot
-   * get the address of a read-only buffer.
+   * Returns a new direct buffer over the bytes, with position 0 and limit {@link #lengthBytes}. The
+   * buffer is valid until {@link #release}, and must not be modified. It is writable only because
+   * the network code cannot get the address of a read-only buffer.
    */
   public ByteBuffer buffer() {
     assert !released : "the slice at " + offset + " was released";

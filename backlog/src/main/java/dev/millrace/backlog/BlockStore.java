@@ -24,7 +24,10 @@ final class BlockStore {
     this.pool = new ArrayDeque<>(pooledMax);
   }
 
-  /** Returns a free block: from the pool, else by reclaiming a retired block, else newly mapped. */
+  /**
+   * Returns a free block from the pool. If the pool is empty, reuses a trimmed block that no longer
+   * has readers. If there is none, maps a new block.
+   */
   Block take() {
     if (pool.isEmpty() && !retired.isEmpty()) {
       reclaim(retired.size());
@@ -33,7 +36,10 @@ final class BlockStore {
     return block != null ? block : new Block(blockBytes);
   }
 
-  /** Takes over a trimmed block, together with the backlog's reference to that block. */
+  /**
+   * Frees a block that was trimmed from the backlog. If the block still has readers, keeps it for
+   * {@link #reclaim} to free later. Takes over the backlog's reference to the block.
+   */
   void retire(Block block) {
     if (block.tryReclaim()) {
       free(block);

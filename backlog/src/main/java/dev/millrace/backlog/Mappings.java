@@ -3,8 +3,9 @@ package dev.millrace.backlog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports this JVM's native allocations, so that a simulation can free the memory of a crashed
- * server as the kernel would for a process.
+ * Reports this JVM's native allocations to an observer. When a simulated server crashes, the JVM
+ * keeps running, so the kernel does not free that server's memory. The simulation uses these
+ * reports to free the memory itself.
  *
  * <p>Thread-safe.
  */

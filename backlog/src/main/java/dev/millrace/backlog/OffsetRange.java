@@ -3,8 +3,8 @@ package dev.millrace.backlog;
 /**
  * A range {@code [start, end)} of the replication stream, in bytes since the stream began.
  *
- * <p>Offset 0 is before the first byte; the range {@code [0, n)} holds the first n bytes. (On the
- * wire PSYNC names the first byte wanted counting from 1, so "PSYNC id 1" asks for start 0.)
+ * <p>Offsets count from 0, so the range {@code [0, n)} holds the first n bytes. The PSYNC command
+ * counts from 1 instead: "PSYNC id 1" asks for the stream from offset 0.
  *
  * @param start first offset, inclusive
  * @param end offset just past the last byte
@@ -21,7 +21,10 @@ public record OffsetRange(long start, long end) {
     return end - start;
   }
 
-  /** Whether a reader at {@code offset} can be served from this range. */
+  /**
+   * Whether a reader can start at this offset. The end of the range counts too, because a reader at
+   * the end has missed nothing.
+   */
   public boolean serves(long offset) {
     return start <= offset && offset <= end;
   }

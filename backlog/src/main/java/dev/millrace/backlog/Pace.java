@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Controls how promptly a consumer of the {@link StreamRing} reacts to new events.
  *
- * <p>A wake-up costs the producer and the consumer a system call each, which takes longer than a
- * short command. If no client is waiting, the consumer may therefore nap: it sleeps for a fixed
- * time and polls again before asking to be woken. Under load, napping saves wake-ups and gives
- * larger batches.
+ * <p>An idle consumer normally parks until the producer wakes it. That costs each of them a system
+ * call, which takes longer than a short command. If no client is waiting for the consumer, it may
+ * therefore nap first: it sleeps for a fixed time, and then polls the ring. It waits for a wake-up
+ * only if there is still no event. Under load, napping saves wake-ups and gives larger batches.
  *
  * <p>Owned by: the consumer; {@link #napNanos} and {@link #hurry} are thread-safe.
  */
@@ -27,9 +27,9 @@ public final class Pace implements SequenceBarrier {
   private long wanted;
 
   /**
-   * Whether the consumer should try a timed sleep before it asks to be woken. True if the last
-   * event arrived within {@code napNanos}. When events are rarer, the sleep would end with nothing
-   * to do and only cost an extra wake-up.
+   * Whether an idle consumer should sleep for {@code napNanos} and poll again, before it waits for
+   * a wake-up. True if the wait for the last event was shorter than that. With rarer events, the
+   * poll would find nothing, and the thread would have woken in vain.
    */
   private boolean isNapWorthwhile = true;
 
@@ -43,32 +43,34 @@ public final class Pace implements SequenceBarrier {
   }
 
   /**
-   * Sets the idle time after which {@link EventHandler#onTimeout} is called. By default the
-   * consumer sleeps until the next event. Call before the ring starts.
+   * Makes the consumer call {@link EventHandler#onTimeout} when no event has arrived for a while.
+   * By default there is no timeout. Call before the ring starts.
    *
-   * @param nanos called on the consumer's thread before each sleep
+   * @param nanos supplies the timeout; called on the consumer's thread before each wait
    */
   public void timeOutAfter(LongSupplier nanos) {
     idleNanos = nanos;
   }
 
   /**
-   * Sets how long an idle consumer sleeps before it asks the producer for a wake-up. The default,
-   * 0, disables this sleep. Events are delayed by at most this time. Thread-safe.
+   * Sets how long an idle consumer sleeps before it polls the ring again. If that poll finds no
+   * event, the consumer waits for the producer to wake it. The sleep delays an event by at most the
+   * given time. The default, 0, disables the sleep. Thread-safe.
    */
   public void napNanos(long nanos) {
     Check.that(nanos >= 0, "cannot nap %d nanoseconds", nanos);
     napNanos = nanos;
   }
 
-  /** Returns how long an idle consumer sleeps before it asks for a wake-up. Thread-safe. */
+  /** Returns the sleep time set by {@link #napNanos(long)}. Thread-safe. */
   public long napNanos() {
     return napNanos;
   }
 
   /**
-   * Ends the consumer's current timed sleep, or skips the next one. Call when a client is waiting
-   * for the latest event. Thread-safe; costs a system call only if the consumer is parked.
+   * Wakes the consumer early from its timed sleep ({@link #napNanos(long)}). If the consumer is
+   * awake, it skips its next sleep. Call when a client is waiting for the latest event to be
+   * handled. Thread-safe; costs a system call only if the consumer is parked.
    */
   public void hurry() {
     LockSupport.unpark(consumer);

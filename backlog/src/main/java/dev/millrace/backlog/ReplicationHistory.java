@@ -25,9 +25,9 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   public static final int EARLIER_MAX = 64;
 
   /**
-   * An earlier replication ID of this stream.
+   * A replication ID that was in use before the current one.
    *
-   * @param validUpTo offset up to which that ID's stream is identical to this one
+   * @param validUpTo the highest offset from which a replica with this ID can partially resync
    */
   public record Earlier(ReplicationId id, long validUpTo) {
     public Earlier {
@@ -89,21 +89,23 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Applies the PSYNC2 rule: returns whether a replica's stream is a prefix of this server's
-   * stream. The replica has the first {@code start} bytes under the ID {@code asked}. Does not
-   * check that the following bytes are still available.
+   * Whether a replica's stream is a prefix of this server's stream, as a partial resync requires
+   * (the PSYNC2 rule). Does not check that this server still has the bytes that the replica missed.
    *
-   * <p>On the wire the replica requests byte {@code start + 1}, and Redis's {@code
-   * second_repl_offset} is {@link #previousValidUpTo} + 1.
+   * <p>Redis counts offsets from 1. The replica therefore sends {@code start + 1} in its PSYNC, and
+   * {@code second_repl_offset} is {@link #previousValidUpTo} + 1.
+   *
+   * @param asked the replica's replication ID
+   * @param start how many bytes of the stream the replica has
    */
   public boolean covers(ReplicationId asked, long start) {
     return start <= validUpTo(asked);
   }
 
   /**
-   * Switches to a locally generated ID at {@code offset}. The old ID stays valid only up to that
-   * offset. Later bytes under the old ID count as discarded or lost, even if another server has
-   * them.
+   * Returns the history after this server has generated a new replication ID at {@code offset}. The
+   * old ID stays valid only up to that offset. Another server may have more bytes under the old ID,
+   * but those bytes are not part of this server's stream.
    */
   public ReplicationHistory fork(ReplicationId newId, long offset) {
     if (isNothing(offset)) {
@@ -144,12 +146,12 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Returns the history after a rollback to the divergence point. The replication ID that both
-   * servers share at that point becomes the current ID. It counts as received from a master, so
-   * this server may not add its own writes under it.
+   * Returns the history after this server has rolled back to its divergence point from a master.
+   * The replication ID that both servers share at that point becomes the current ID. That ID is
+   * marked as received from a master, so this server may not add its own writes under it.
    *
-   * <p>The IDs under which the discarded writes were made are remembered, because replicas may
-   * still use them. They are now valid only up to the divergence point.
+   * <p>The history keeps the IDs of the discarded writes, because replicas may still use those IDs.
+   * Their validity now ends at the divergence point.
    */
   public ReplicationHistory backAt(ForkPoint fork) {
     if (!fork.id().equals(id)) {
@@ -162,7 +164,10 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     return new ReplicationHistory(id, shorter, false);
   }
 
-  /** Returns the list of earlier IDs after a switch to {@code next} at {@code offset}. */
+  /**
+   * Returns what the list of earlier IDs becomes when the given ID replaces the current one at the
+   * given offset.
+   */
   private List<Earlier> earlierAfterSwitch(long offset, ReplicationId next) {
     List<Earlier> all = new ArrayList<>(earlier.size() + 1);
     for (Earlier each : earlier) {
@@ -170,16 +175,17 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
         all.add(new Earlier(each.id(), Math.min(each.validUpTo(), offset)));
       }
     }
-    // The outgoing ID normally goes first in the list. If this server generated that ID and wrote
-    // nothing under it, it goes second. The ID of the most recent writes thus stays first, and
-    // PSYNC still sends that ID after several ID changes.
+    // Put the replaced ID first in the list. Put it second if this server generated the ID and
+    // wrote nothing under it. The first entry thus remains the ID of the most recent writes, which
+    // this server sends in its PSYNC even after several ID changes.
     int place = isNothingUnderId(offset) ? Math.min(1, all.size()) : 0;
     all.add(place, new Earlier(id, offset));
     return shortened(all);
   }
 
   /**
-   * Trims the list to {@link #EARLIER_MAX} IDs. Drops IDs without writes first, then the oldest.
+   * Trims the list to {@link #EARLIER_MAX} replication IDs. First drops the IDs under which nothing
+   * was written. If that is not enough, drops the oldest IDs.
    */
   private static List<Earlier> shortened(List<Earlier> all) {
     while (all.size() > EARLIER_MAX) {
@@ -196,8 +202,11 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Returns the replication ID to send to a master when this stream ends at {@code end}. If the
-   * current ID was generated locally and has no writes, returns the previous ID.
+   * Returns the replication ID that this server sends in its PSYNC. Normally that is the current
+   * ID. If this server generated the current ID and has written nothing under it, the result is the
+   * previous ID.
+   *
+   * @param end the end offset of this server's stream
    */
   public ReplicationId nameOfStream(long end) {
     return isNothingUnderId(end) ? earlier.getFirst().id() : id;

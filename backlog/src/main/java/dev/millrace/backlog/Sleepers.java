@@ -6,11 +6,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The threads that are parked, or about to park, until an event is published.
+ * Tracks the threads that wait for an event, so that the event's publisher can wake them.
  *
- * <p>A waiter registers, rechecks its condition and parks. A publisher stores its event, issues a
- * fence and reads the waiter count. The two atomic writes of a registration also act as a fence. So
- * either the waiter sees the event or the publisher sees the waiter, and no wake-up is lost.
+ * <p>A waiter registers, checks once more for an event, and parks. A publisher stores its event,
+ * and then reads the number of waiters. Both threads have a memory fence between their write and
+ * their read; the waiter gets its fence from the atomic writes in {@link #enter}. So either the
+ * waiter sees the event or the publisher sees the waiter, and no wake-up is lost.
  *
  * <p>The publisher deregisters each thread that it wakes, so a parked thread is unparked only once.
  * Thread-safe.
@@ -25,7 +26,8 @@ final class Sleepers {
   /** Registers the calling thread, which must recheck its condition before parking. */
   int enter() {
     Thread self = Thread.currentThread();
-    // Increment before taking a slot and decrement after freeing it, so the count is never too low.
+    // Increment the count before taking a slot, and decrement it only after freeing the slot.
+    // Otherwise wakeAll() could read 0 while a thread is registered.
     count.getAndIncrement();
     for (int slot = 0; slot < SLOTS; slot++) {
       if (slots.get(slot) == null && slots.compareAndSet(slot, null, self)) {
@@ -51,7 +53,8 @@ final class Sleepers {
    * @return the number of threads woken
    */
   int wakeAll() {
-    // Without the fence, the caller's release store could be reordered after the read below.
+    // Make the caller's event visible before reading the waiter count. Without the fence, the read
+    // could happen first, and a wake-up could be lost.
     VarHandle.fullFence();
     if (count.get() == 0) {
       return 0;

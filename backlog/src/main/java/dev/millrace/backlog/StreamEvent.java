@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
  * An entry of the {@link StreamRing}: a published offset and an action to perform at that offset.
  *
  * <p>A consumer first reads the backlog exactly up to {@link #offset}, then acts on {@link #kind}.
- * Offsets never decrease, so a dropped {@link Kind#APPENDED} event is covered by the next event.
+ * A full ring may drop an {@link Kind#APPENDED} event. No bytes are missed, because the next
+ * event's offset is at least as high.
  *
  * <p>Entries are reused, so a consumer must not retain one after its callback. Owned by: the
  * executor until published, then read by the consumers.
@@ -20,11 +21,17 @@ public final class StreamEvent {
     APPENDED,
     /** A new segment begins at the offset. */
     ROLL,
-    /** A snapshot was started at the offset; the payload identifies it. */
+    /**
+     * A base snapshot of the dataset at this offset is being written. The payload identifies the
+     * snapshot.
+     */
     BASE_CUT,
     /** The replication ID changes at the offset; payload: {@link ReplicationHistory}. */
     REPLICATION_ID,
-    /** Requests an fsync up to the offset. The payload is notified when the fsync is done. */
+    /**
+     * Requests an fsync up to the offset. The payload is a listener, which is called after the
+     * fsync.
+     */
     SYNC_REQUEST,
     /** Settings have changed; the payload has them. */
     CONFIGURE,
@@ -35,8 +42,8 @@ public final class StreamEvent {
     /** Any other message from the executor to a consumer, defined by its payload. */
     CONTROL,
     /**
-     * Stops the journal given as the payload, which writes up to the offset and releases its
-     * resources.
+     * Tells a journal (AOF writer) to write the stream up to the offset, release its resources and
+     * stop. The payload is the journal to stop.
      */
     STOP
   }

@@ -41,7 +41,8 @@ public final class StreamRing implements AutoCloseable {
   private final List<Consumer> consumers = new ArrayList<>();
   private boolean started;
 
-  // Pending events, in publishing order: control events, then the newest appended offset.
+  // Events that wait because the ring is full. The control events are published first. One APPENDED
+  // event with the newest offset follows them.
   private final ArrayDeque<StreamEvent> waitingControls = new ArrayDeque<>();
   private long waitingAppended = NOTHING;
   private int waitingAppendedDb;

@@ -23,15 +23,20 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>The file is outside the directory because an AOF may be replaced by renaming its directory.
- * The owner deletes the file before unlocking it, so another process may end up locking an unlinked
- * file. To detect this, a process reads its token back through the path, and retries on a mismatch.
+ *
+ * <p>The owner deletes the file before unlocking it, so another process may end up locking a
+ * deleted file. To detect this, each process writes its token to the file that it has locked, and
+ * then opens the path again. If the token is not there, the process retries.
  *
  * <p>Thread-safe.
  */
 public final class DirectoryLock implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryLock.class);
 
-  /** How long a starting server should wait in {@link #take} for an owner that is shutting down. */
+  /**
+   * How long a starting server should wait in {@link #take} while the server that holds the lock is
+   * shutting down.
+   */
   public static final Duration WHILE_ENDING = Duration.ofSeconds(60);
 
   private static final String SUFFIX = ".lock";
@@ -78,8 +83,8 @@ public final class DirectoryLock implements AutoCloseable {
       boolean ending = false;
       while (!lock.isTaken()) {
         String[] found = read(lock.path).split("\n", -1);
-        // If the lock file is missing, keep the previous value of "ending". The owner deletes the
-        // file just before it unlocks, so it may still be shutting down.
+        // If the lock file is missing, assume that the owner's state is unchanged. An owner that is
+        // shutting down deletes the file just before it releases the lock.
         ending = found.length > 2 ? found[2].equals(ENDING) : ending;
         long wait = ending ? patience.toNanos() : Math.min(patience.toNanos(), GRACE_NANOS);
         if (environment.nanoTime() - started >= wait) {
@@ -129,8 +134,8 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       locked.write(text(false));
     } catch (IOException e) {
-      // We cannot write our token, for example on a full volume, so we cannot read it back. The
-      // lock itself is valid, so keep it.
+      // The write failed, for example on a full disk, so we cannot test whether the file was
+      // deleted. We did get the lock, so keep it.
       return true;
     }
     return read(path).equals(text(false));
@@ -149,7 +154,10 @@ public final class DirectoryLock implements AutoCloseable {
     return owner + "\n" + taking + "\n" + (ending ? ENDING : "");
   }
 
-  /** Sets or clears the shutdown marker, which makes other processes wait for the lock. */
+  /**
+   * Records in the lock file whether this server is shutting down. If it is, a starting server
+   * waits for the lock instead of failing.
+   */
   public synchronized void ending(boolean isEnding) {
     writeOwner(isEnding);
   }

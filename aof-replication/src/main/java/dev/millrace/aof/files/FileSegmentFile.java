@@ -98,8 +98,8 @@ public final class FileSegmentFile implements SegmentFile {
     } catch (ClosedChannelException e) {
       interrupted |= Thread.interrupted();
       reopen(used);
-      // The outcome of the fsync is unknown, because Java reports only the interrupt even if the
-      // fsync failed. So throw instead of retrying.
+      // An interrupt closed the channel, and Java does not tell us whether the fsync failed. Throw,
+      // because a retry could report success even though data was lost.
       throw new InterruptedIOException("interrupted during fsync of " + path);
     } catch (IOException e) {
       throw told(e, path);
@@ -129,8 +129,9 @@ public final class FileSegmentFile implements SegmentFile {
   }
 
   /**
-   * Reads the file into the arena, as the fallback of {@link #map}. Rethrows the mmap failure,
-   * {@code unmapped}, if the file is too short.
+   * Reads the file into the arena. Used when {@link #map} cannot use mmap.
+   *
+   * @param unmapped the error from mmap, which is rethrown if the file is too short
    */
   public MemorySegment copied(Arena arena, long bytes, IOException unmapped) throws IOException {
     MemorySegment copy = arena.allocate(bytes);

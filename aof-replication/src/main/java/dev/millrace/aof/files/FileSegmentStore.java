@@ -25,9 +25,9 @@ public final class FileSegmentStore implements SegmentStore {
   private boolean isNameVolatile;
 
   /**
-   * Opens the directory, whose parent must exist. The directory is created whenever it is missing,
-   * even later on. A running server can thus write a new AOF after its AOF directory or its whole
-   * {@code dir} was removed.
+   * Opens the directory, creating it if necessary. Its parent must exist. If the directory is
+   * deleted later, the store creates it again. A running server can thus write a new AOF even after
+   * its whole data directory ({@code dir}) was removed.
    */
   public FileSegmentStore(Path directory) throws IOException {
     this(directory, true);

@@ -9,8 +9,8 @@ enum LinuxVolume implements Volume {
   INSTANCE;
 
   /**
-   * Fsyncs a directory. Some network file systems do not support this, which counts as success, as
-   * in Redis.
+   * Fsyncs a directory. Like Redis, ignores the error from file systems that cannot fsync
+   * directories, such as some network file systems.
    */
   @Override
   public void syncDirectory(Path directory) throws IOException {

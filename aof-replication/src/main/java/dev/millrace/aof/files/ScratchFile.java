@@ -62,7 +62,8 @@ public final class ScratchFile {
     try {
       file = opener.open(path);
       Files.delete(path);
-      // Fsync the deletion, or a power cut could bring back a file that startup never cleans up.
+      // Fsync the deletion. Otherwise the file could reappear after a power cut, and nothing would
+      // ever delete it.
       FileSegmentStore.syncDirectory(directory);
       return file;
     } catch (IOException e) {

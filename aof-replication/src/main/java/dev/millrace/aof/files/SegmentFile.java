@@ -58,7 +58,8 @@ public interface SegmentFile extends Closeable {
   int descriptor() throws IOException;
 
   /**
-   * The channel, for transports that send through one; it closes with this file.
+   * Returns the underlying channel, for network code that sends a file from a {@link FileChannel}.
+   * Closing this file closes the channel.
    *
    * @throws UnsupportedOperationException when the store is not a real file system
    */

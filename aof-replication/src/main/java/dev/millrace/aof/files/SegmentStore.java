@@ -18,7 +18,10 @@ public interface SegmentStore {
   /** True when a file of this name exists. */
   boolean exists(String name) throws IOException;
 
-  /** The length and version of a file, without reading it; null if it does not exist. */
+  /**
+   * Returns the metadata that shows whether a file has changed, or null if the file does not exist.
+   * Does not read the content.
+   */
   @Nullable FileStamp stamp(String name) throws IOException;
 
   /** Creates an empty file and opens it for reading and writing; fails when it exists. */

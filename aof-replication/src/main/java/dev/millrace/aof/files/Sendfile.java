@@ -8,12 +8,13 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * Zero-copy transfer from a file to a socket on Linux: sendfile(2), poll(2) while the socket is
- * full, and dup(2) and close(2) for the socket's descriptor. The only caller of sendfile. Falls
- * back to copying on file systems without sendfile support, such as some user-space ones.
+ * Sends a file to a socket without copying, using Linux's sendfile(2). No other class makes that
+ * system call. While the socket's buffer is full, this class waits in poll(2). It also wraps dup(2)
+ * and close(2) for the socket's descriptor. On file systems without sendfile support, such as some
+ * user-space ones, it copies the bytes instead.
  *
- * <p>{@code FileChannel.transferTo} returns 0 for both a full socket and a truncated file, so a
- * caller would spin forever on the latter. This class distinguishes the two.
+ * <p>{@code FileChannel.transferTo} is unsuitable, because it returns 0 for both a full socket and
+ * a truncated file. A caller would retry forever on a truncated file.
  *
  * <p>Owned by: no thread; each call uses the given descriptors and may block up to its timeout.
  */

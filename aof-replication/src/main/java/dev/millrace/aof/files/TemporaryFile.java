@@ -29,9 +29,10 @@ public final class TemporaryFile implements AutoCloseable {
   }
 
   /**
-   * Deletes a file unless another process has locked it or locking is unsupported.
+   * Deletes a file if no process is using it, which is tested by taking its lock. Keeps the file if
+   * the file system does not support locks.
    *
-   * @return whether it was deleted
+   * @return whether the file was deleted
    */
   public static boolean deleteIfAbandoned(Path path) throws IOException {
     try (TemporaryFile held = hold(path)) {

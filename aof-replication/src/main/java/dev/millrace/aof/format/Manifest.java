@@ -36,16 +36,17 @@ public record Manifest(
    */
   public static final long NOT_MISREAD = -1;
 
-  // The start of a line that makes stock Redis refuse the manifest. Redis rejects a file name that
-  // contains a slash, and prints the line, so the name doubles as advice to the operator. All
-  // Millrace releases accept the line, because it is a history entry (type h).
+  // The start of a line that makes stock Redis refuse the manifest. Redis rejects any file name
+  // that contains a slash. It prints the offending line, so the name is worded as advice to the
+  // operator. All Millrace releases accept the line, because they skip entries of type h, which
+  // Redis uses for obsolete files.
   private static final String BARRIER = "file start-and-stop-Millrace-first/";
   private static final String BARRIER_END = " seq 1 type h";
   private static final String MISREAD = BARRIER + "no-SELECT-at-";
 
   /**
-   * A line that makes stock Redis refuse the manifest. It is present while the newest segments are
-   * not in the manifest yet, because Redis would load the AOF without them.
+   * A line that makes stock Redis refuse to start. The manifest contains this line until it lists
+   * the newest segments. Otherwise Redis would load the AOF without those segments.
    */
   public static final String UNLISTED_LINE = BARRIER + "unlisted-segments" + BARRIER_END + "\n";
 
@@ -205,8 +206,8 @@ public record Manifest(
   }
 
   /**
-   * Removes a torn {@code StockBarrier} line from the end. Such lines are not fsynced, so a power
-   * cut can leave a partial one.
+   * Removes a partly written last line, if it is one that {@code StockBarrier} appends to keep
+   * stock Redis from loading the AOF. Such lines are not fsynced, so a power cut can tear them.
    */
   private static String withoutTornBarrier(String text) {
     int end = text.indexOf(0) < 0 ? text.length() : text.indexOf(0);

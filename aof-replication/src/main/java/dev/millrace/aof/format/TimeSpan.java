@@ -4,16 +4,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first and last of a series of {@link TimeMark}s. This summary is enough for most lookups,
- * which then need not read the whole series.
+ * Summarizes a series of {@link TimeMark}s by its first and last mark. Most lookups need only this
+ * summary, and so avoid reading the whole series.
  *
  * @param dense whether the marks are close enough together to give the time of every write to about
  *     a second
  */
 public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
   /**
-   * If two consecutive timestamps are at most this far apart, the time of each write between them
-   * counts as known to about a second.
+   * The longest gap between two consecutive {@link TimeMark}s that still counts as one-second
+   * resolution.
    */
   public static final long KNOWN_MILLIS = 1250;
 
@@ -27,8 +27,8 @@ public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
   }
 
   /**
-   * Whether the time of every write between two consecutive {@link TimeMark}s is known to about a
-   * second.
+   * Whether two consecutive {@link TimeMark}s are at most about a second apart, or have no writes
+   * between them.
    */
   public static boolean areClose(TimeMark before, TimeMark next) {
     return before.offset() == next.offset() || next.millis() - before.millis() <= KNOWN_MILLIS;

@@ -1,9 +1,9 @@
 package dev.millrace.aof.integrity;
 
 /**
- * Thrown when a stock redis-server has appended annotations to the AOF ({@code
- * aof-timestamp-enabled}), which are not part of a replication stream (law L1). The files are
- * intact and can be loaded as a stock AOF.
+ * Thrown when a stock redis-server has appended timestamp annotations to the AOF ({@code
+ * aof-timestamp-enabled}). Such an AOF is no longer a valid replication stream (law L1). Its files
+ * are intact, however, and can be loaded as an ordinary Redis AOF.
  */
 public final class AnnotatedLogException extends LogDamagedException {
   private static final long serialVersionUID = 1L;

@@ -16,7 +16,8 @@ public final class Checksums {
   // Read in chunks that fit the CPU cache; mmap would cost a page fault per page.
   private static final int READ_BYTES = 256 << 10;
 
-  // CRC32C's polynomial without its highest term; the highest bit stands for x^0.
+  // The CRC32C polynomial in reversed bit order: the highest bit is x^0, and the x^32 term is
+  // omitted.
   private static final int POLYNOMIAL = 0x82F63B78;
 
   /** Lookup table: entry i is x^(8 · 2^i), the factor that advances a checksum over 2^i bytes. */
@@ -32,7 +33,7 @@ public final class Checksums {
 
   private Checksums() {}
 
-  /** Combines the checksums of two adjacent ranges into that of their concatenation. */
+  /** Returns the checksum of two adjacent byte ranges together, given the checksum of each. */
   public static int ofBoth(int first, int second, long secondBytes) {
     int moved = first;
     for (long left = secondBytes; left != 0; left &= left - 1) {

@@ -13,12 +13,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tracks suspect commands, which were loaded at startup although a power cut may have corrupted
- * them ({@code TailCheck.doubtful}). Each startup lists its suspect commands in a marker file,
- * {@code doubt-<first offset>}, one offset per line.
+ * Tracks suspect commands: commands that were loaded at startup although a power cut may have
+ * corrupted them ({@code TailCheck.doubtful}). Recovery writes their offsets to a marker file,
+ * {@code doubt-<first offset>}, one per line.
  *
  * <p>The file stays until a truncation removes the commands, a full sync replaces the AOF, or the
- * operator deletes the file. A new base snapshot does not remove the file, because the snapshot
+ * operator deletes the file. The file also stays after a new base snapshot, because the snapshot
  * holds the same suspect values.
  *
  * <p>Stateless; any thread that may do I/O.
@@ -41,7 +41,10 @@ public final class Doubts {
         .toList();
   }
 
-  /** Returns the offsets listed in each marker file, keyed by the file's first offset. */
+  /**
+   * Returns the offsets of the possibly corrupt commands, as one list per marker file. The key of
+   * each list is its first offset.
+   */
   public static SortedMap<Long, List<Long>> byFirstOffset(SegmentStore store) throws IOException {
     SortedMap<Long, List<Long>> files = new TreeMap<>();
     for (String name : store.list()) {
@@ -98,7 +101,10 @@ public final class Doubts {
     }
   }
 
-  /** Returns the operator's warning for the possibly corrupt commands in one marker file. */
+  /**
+   * Returns a message that warns the operator about the possibly corrupt commands of one marker
+   * file.
+   */
   public static String describe(SegmentStore store, List<Long> offsets) {
     long first = offsets.getFirst();
     String which =

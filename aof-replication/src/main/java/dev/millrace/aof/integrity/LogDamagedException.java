@@ -3,8 +3,9 @@ package dev.millrace.aof.integrity;
 import java.io.IOException;
 
 /**
- * Thrown for AOF corruption that a crash cannot explain. Reports the file, the first untrusted
- * replication offset and a repair command, because discarding data is the operator's decision.
+ * Thrown for AOF corruption that a crash cannot explain. The server does not repair such corruption
+ * itself, because only the operator may decide to discard data. The message names the file, the
+ * first replication offset that may be corrupt, and a repair command.
  */
 public sealed class LogDamagedException extends IOException permits AnnotatedLogException {
   private static final long serialVersionUID = 1L;

@@ -11,9 +11,9 @@ import java.util.OptionalInt;
  * An in-stream checksum: the command {@code PING crc32c:<8 hex digits>}, which precedes each long
  * command in the replication stream (decision 0054).
  *
- * <p>A disk sector lost in a power cut reads as zeros, and zeros inside a value are valid RESP, so
- * only a checksum reveals the loss. Short commands need no checksum, because their values cannot
- * contain a whole sector.
+ * <p>A disk sector lost in a power cut reads as zeros. If that sector lies entirely inside a value,
+ * the command is still valid RESP, so only a checksum reveals the loss. Short commands need no
+ * checksum: their values are smaller than a sector, so a lost sector breaks the RESP syntax.
  *
  * <p>Stateless; any thread.
  */

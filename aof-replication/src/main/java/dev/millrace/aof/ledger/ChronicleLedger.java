@@ -24,14 +24,16 @@ import org.slf4j.LoggerFactory;
  * which only makes recovery less precise.
  *
  * <p>Nothing is written on a nearly full disk, because a write to a mapped page fails without disk
- * space. An unwritten record may invalidate records that are already on disk. In that case the
- * directory is renamed to {@code ledger.old}, so that recovery does not trust it.
+ * space. The records on disk can then become wrong, for example if an AOF truncation cannot be
+ * recorded. In that case the ledger's directory is renamed to {@code ledger.old}, so that recovery
+ * does not use those records.
  *
- * <p>All live records are also in memory. If the files are deleted, truncated or corrupted, a new
- * generation is written from memory. If that fails too, the directory is renamed in the same way,
- * and the AOF continues without a ledger and retries periodically.
+ * <p>The records that still matter are also kept in memory. If the files are deleted, truncated or
+ * corrupted, a new generation is written from memory. If that fails too, the directory is renamed
+ * to {@code ledger.old}. The AOF then continues without a ledger, while this class retries
+ * periodically.
  *
- * <p>Owned by: ledger thread; the queue is guarded by the monitor.
+ * <p>Owned by: ledger thread; the waiting records are guarded by the monitor.
  */
 public final class ChronicleLedger implements Ledger {
   private static final Logger LOG = LoggerFactory.getLogger(ChronicleLedger.class);
@@ -62,13 +64,14 @@ public final class ChronicleLedger implements Ledger {
   private @Nullable List<LedgerRecord> found;
   private @Nullable IOException unreadable;
   private @Nullable IOException unwritable;
-  // Record counts: appended, dequeued, fsynced, and requested to be fsynced.
+  // How many records have been appended, taken from the queue, and fsynced so far. syncRequested is
+  // the number that had been appended at the last fsync request.
   private long appended;
   private long taken;
   private long synced;
   private long syncRequested;
-  // The number of appended records that sync() has required to be durable. If they cannot be
-  // fsynced, the ledger is renamed to ledger.old, so that recovery does not use it without them.
+  // How many records had been appended at the last sync() call. Recovery must not use a ledger that
+  // lacks any of these, so the ledger is renamed to ledger.old if they cannot be fsynced.
   private long requiredUpTo;
   private boolean suspended;
   private boolean closing;
@@ -221,12 +224,11 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Delays creating the ledger of a new AOF, so that the server starts faster. Loading Chronicle
-   * keeps both cores of a small machine busy for about 0.3 s. Meanwhile, records are queued in
-   * memory.
+   * Delays creating the ledger of a new AOF, and keeps the records in memory meanwhile. This speeds
+   * up startup, because loading Chronicle keeps two cores busy for about 0.3 s.
    *
-   * <p>The wait ends at the latest when the first checkpoint is queued, so that the ledger is ready
-   * before the first segment is full.
+   * <p>The delay ends at the latest when the first checkpoint is queued, so that the ledger is
+   * ready before the first segment is full.
    */
   private synchronized void awaitNeed() {
     long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FIRST_OPENING_MILLIS);
@@ -262,9 +264,9 @@ public final class ChronicleLedger implements Ledger {
       throw new IOException("closed while waiting for disk space for the ledger");
     }
     synchronized (this) {
-      // Add the records that were queued while the ledger was unwritable, so that the new
-      // generation includes them. Then end the suspension, during which sync() returned without
-      // waiting for an fsync.
+      // Collect the queued records, so that the new generation includes them. The ledger is
+      // writable now, so make sync() wait for its fsync again; it does not wait while the ledger is
+      // suspended.
       take();
       suspended = false;
     }
@@ -329,7 +331,8 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Drains the queue into the in-memory {@link LedgerDigest}, from which lost files can be rebuilt.
+   * Removes and returns all queued records. Also adds them to the in-memory {@link LedgerDigest},
+   * from which the ledger is rebuilt if its files are lost.
    */
   private synchronized List<LedgerRecord> take() {
     List<LedgerRecord> batch = new ArrayList<>(waiting);
@@ -411,9 +414,10 @@ public final class ChronicleLedger implements Ledger {
   /**
    * Waits for free disk space; returns false if the ledger is closed first.
    *
-   * <p>A {@link #sync} call must not wait for disk space. If one is pending, this method renames
-   * the outdated ledger to {@code ledger.old} instead, so that recovery cannot use it. The caller
-   * must then start a new {@link LedgerGeneration}.
+   * <p>A thread in {@link #sync} must not be kept waiting for disk space. If there is such a
+   * thread, this method renames the ledger to {@code ledger.old}, so that recovery cannot use the
+   * outdated records, and lets the thread continue. The ledger then needs a new {@link
+   * LedgerGeneration}.
    */
   private boolean awaitRoom() throws IOException {
     while (true) {

@@ -52,7 +52,7 @@ final class ChronicleRecords implements RecordQueue {
   private static final long HEADER_TIMEOUT_MILLIS = 250;
 
   static {
-    // Otherwise Chronicle starts a background thread that only logs.
+    // Disable Chronicle's disk monitor, a background thread that only writes log messages.
     System.setProperty("chronicle.disk.monitor.disable", "true");
     System.setProperty("chronicle.analytics.disable", "true");
     System.setProperty("chronicle.announcer.disable", "true");

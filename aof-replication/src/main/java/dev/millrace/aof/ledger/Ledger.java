@@ -13,26 +13,33 @@ import java.util.List;
  */
 public interface Ledger extends Closeable {
   /**
-   * Returns the valid, still relevant records written before this ledger was opened, oldest first.
-   * Consecutive checkpoints may have been merged. Waits until the ledger is open.
+   * Returns the records that were on disk when this ledger was opened, oldest first. Corrupt and
+   * obsolete records are omitted, and consecutive checkpoints may have been merged. Waits until the
+   * ledger is open.
    *
    * @throws IOException if the ledger cannot be read at all
    */
   List<LedgerRecord> records() throws IOException;
 
-  /** Appends a record. If the disk is full or the files are lost, it is buffered for later. */
+  /**
+   * Appends a record. If the disk is full or the ledger's files are lost, the record is kept in
+   * memory and written later.
+   */
   void append(LedgerRecord record);
 
   /**
-   * Fsyncs all appended records. Use this after a record that invalidates earlier ones, such as a
-   * truncation, because recovery must not trust the earlier records any more.
+   * Fsyncs all appended records. Call this after appending a record that invalidates earlier ones,
+   * such as the record of a truncation. Otherwise recovery could find only the outdated records.
    *
    * <p>Never waits for disk space. If the disk is full, the ledger is renamed instead, so that
-   * recovery does not find the outdated records.
+   * recovery does not find it at all.
    */
   void sync() throws IOException;
 
-  /** Fsyncs all appended records. On a full disk, leaves the ledger valid but out of date. */
+  /**
+   * Fsyncs all appended records, unless the disk is full. In that case recovery may still use the
+   * ledger, without the newest records.
+   */
   void syncWhereThereIsRoom() throws IOException;
 
   @Override

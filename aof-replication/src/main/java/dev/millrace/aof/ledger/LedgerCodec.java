@@ -135,7 +135,8 @@ public final class LedgerCodec {
         long millis = in.getLong();
         yield new LedgerRecord.HistoryChanged(offset, millis, history(in));
       }
-      // Kind 9 is the older format, without the backlog and AOF ranges.
+      // Both kinds are resync decisions. Kind 9 is the older format, which lacks the offset ranges
+      // of the backlog and the AOF.
       case 9, 13 -> {
         long millis = in.getLong();
         String replica = text(in);
@@ -166,9 +167,10 @@ public final class LedgerCodec {
   }
 
   /**
-   * Encodes the replication IDs. The current ID comes first, followed by the previous ID and its
-   * offset ({@code ""} and -1 if there is none). Early Millrace releases write and read only these
-   * fields. Next comes the {@code idIsOwn} flag, and all older IDs fill the rest of the record.
+   * Encodes the replication IDs. The fields are, in order: the current ID, the previous ID, its end
+   * offset, the {@code idIsOwn} flag, and each older ID with its end offset. A missing previous ID
+   * is encoded as {@code ""} and -1. Early Millrace releases write and read only the first three
+   * fields.
    */
   private static void history(ByteBuffer to, ReplicationHistory history) {
     text(to, history.id().toString());

@@ -25,7 +25,7 @@ final class LedgerDigest {
     records.add(record);
     if (records.size() >= shortenedAt) {
       records = CheckpointThinning.of(of(records));
-      // Compact again at twice the size, so that the amortized cost per record is constant.
+      // Compact again when the list has doubled, so that the amortized cost per record is constant.
       shortenedAt = Math.max(RECORDS_MIN, 2 * records.size());
     }
   }
@@ -36,9 +36,9 @@ final class LedgerDigest {
   }
 
   /**
-   * Compacts {@code records}, preserving order and meaning. Drops records that were invalidated by
-   * an AOF replacement or truncation, refer to deleted segments or bases, or are superseded by a
-   * newer record of the same kind.
+   * Returns the records that still matter, in their original order. A record is dropped if an AOF
+   * replacement or truncation invalidated it, if it describes a deleted segment or base, or if a
+   * newer record of the same kind supersedes it.
    */
   static List<LedgerRecord> of(List<LedgerRecord> records) {
     List<LedgerRecord> kept = new ArrayList<>();
@@ -48,8 +48,9 @@ final class LedgerDigest {
         case LedgerRecord.Cut cut -> kept.removeIf(k -> isPast(k, cut.offset()));
         case LedgerRecord.HistoryChanged h ->
             kept.removeIf(LedgerRecord.HistoryChanged.class::isInstance);
-        // A Started record supersedes earlier starts and stops. It also supersedes earlier
-        // truncations (Cut), because recovery has applied those by the time it writes Started.
+        // A Started record makes the records of earlier startups and shutdowns obsolete. The same
+        // goes for earlier truncations (Cut), because recovery finishes those before it writes
+        // Started.
         case LedgerRecord.Started s ->
             kept.removeIf(k -> isStartOrStop(k) || k instanceof LedgerRecord.Cut);
         case LedgerRecord.StoppedCleanly s -> kept.removeIf(LedgerDigest::isStartOrStop);
@@ -75,8 +76,10 @@ final class LedgerDigest {
   }
 
   /**
-   * Adds a deleted file to the set, so that the caller drops the earlier records about that file.
-   * Always returns false, so that the record of the deletion is dropped too.
+   * Handles the record of a file's deletion. Adds the file's offset to the set, so that the caller
+   * drops all earlier records about that file.
+   *
+   * @return whether to keep the deletion record itself; always false
    */
   private static boolean isForgotten(Set<Long> gone, long which) {
     gone.add(which);

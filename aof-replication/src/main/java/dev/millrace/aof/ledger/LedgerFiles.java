@@ -21,9 +21,9 @@ import java.util.stream.Stream;
  *   ledger/g-0000000008/   the next generation, which starts with a copy of all live records
  * </pre>
  *
- * <p>Generations are read in order. An old one is deleted only after the next has been fsynced; a
- * crash in between leaves harmless duplicates. A generation whose initial copy was interrupted by a
- * crash is skipped.
+ * <p>Generations are read in order. An old generation is deleted only after the next has been
+ * fsynced. A crash in between leaves duplicate records, which are harmless. If the server crashed
+ * while copying the records into a new generation, readers skip that generation.
  *
  * <p>Owned by: ledger thread; {@link #read} is thread-safe.
  */

@@ -5,9 +5,9 @@ import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.backlog.ReplicationHistory;
 
 /**
- * An entry of the {@link Ledger}. The ledger holds the metadata that must stay out of the segments
- * (law L1): times, checksums, and AOF operations with their reasons. Times are wall-clock
- * milliseconds. Immutable.
+ * An entry of the {@link Ledger}. Segments may contain nothing but the replication stream (law L1),
+ * so the ledger holds their metadata: times, checksums, and AOF operations with their reasons.
+ * Times are wall-clock milliseconds. Immutable.
  */
 public sealed interface LedgerRecord {
   /** Whether this is an informational resync record, on which recovery does not depend. */

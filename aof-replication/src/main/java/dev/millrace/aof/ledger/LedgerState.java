@@ -9,8 +9,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The AOF state obtained by applying ledger records in order. Applying a record is idempotent.
- * Owned by: the recovery thread.
+ * What the ledger says about an AOF: its checksums, bases, replication IDs and fsynced offset. The
+ * state is built by applying the records in order. Applying a record twice is harmless.
+ *
+ * <p>Owned by: the recovery thread.
  */
 public final class LedgerState {
   private final TreeMap<Long, TreeMap<Long, LedgerRecord.Checkpoint>> checkpoints = new TreeMap<>();
@@ -76,8 +78,8 @@ public final class LedgerState {
   }
 
   /**
-   * Whether the ledger has a checksum for data past {@code end}. This happens when a power cut has
-   * lost that data.
+   * Whether the ledger has a checksum for data past the given end of the AOF. A power cut can cause
+   * this, by losing the data but not its checksum.
    */
   public boolean notesPast(long end) {
     return checkpoints.values().stream().anyMatch(c -> !c.isEmpty() && c.lastKey() > end)
@@ -111,7 +113,7 @@ public final class LedgerState {
     return durable;
   }
 
-  /** The message for an AOF that ends before its durable offset. */
+  /** Returns the error message for an AOF that has lost fsynced data at its end. */
   public String endsTooEarly(long end) {
     return "the AOF ends before offset "
         + durable

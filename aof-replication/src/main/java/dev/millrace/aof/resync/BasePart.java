@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * master:  $‹length − position› …                               or $EOF:‹mark› if it is compressed
  * </pre>
  *
- * <p>A master omits {@code +BASE} if the transfer could not be resumed later, because it cannot
- * send the same snapshot a second time.
+ * <p>A master sends {@code +BASE} only if it can send the same snapshot again later. Without that
+ * line, the transfer cannot be resumed.
  *
  * @param position how many bytes of the uncompressed file the receiver has
  */

@@ -8,21 +8,21 @@ import org.jspecify.annotations.Nullable;
  * the base snapshot. A pure function; may be called on any thread.
  */
 public final class ResumePolicy {
-  // Resume only if the bytes left to send are at most twice the size of a new snapshot. A new
-  // snapshot counts twice, because it must be both written and sent. Up to 64 MiB is always
-  // allowed, so that a small dataset can absorb a burst of writes.
+  // Resume only if the bytes left to send are at most twice the size of a new snapshot. The factor
+  // is 2 because a new snapshot must be both written and sent. Always resume if at most 64 MiB are
+  // left, so that a burst of writes to a small dataset does not restart the sync.
   private static final int NEW_BASES_MAX = 2;
   private static final long ALWAYS_CHEAP_BYTES = 64L << 20;
 
   private ResumePolicy() {}
 
   /**
-   * Decides whether a full sync can resume the replica's interrupted transfer, and returns an
-   * updated copy of the decision. If it can, the copy has the rule {@code BASE_RESUMED}. Otherwise
-   * the copy's explanation says why not.
+   * Decides whether a replica that needs a full sync can resume its interrupted snapshot transfer.
    *
    * @param held this server's intact base at the offset that the replica asked for, or null if
-   *     there is none. The caller fills in the replication ID from the replica's request
+   *     there is none. The caller must give it the replication ID from the replica's request
+   * @return a copy of the full sync decision. Its rule is {@code BASE_RESUMED} if the transfer
+   *     resumes; otherwise its explanation says why not
    */
   public static ResyncDecision decide(
       ResyncDecision full, BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {

@@ -49,16 +49,19 @@ public record ResyncDecision(
     IN_LOG,
     /** The replica has no replication ID yet. */
     FIRST_SYNC,
-    /** The replica's ID is neither the current ID nor an earlier one. */
+    /** This server does not know the replica's replication ID. */
     UNKNOWN_HISTORY,
     /**
-     * The replica uses one of this server's earlier replication IDs, but has more bytes under that
-     * ID than this server has.
+     * The replica's replication ID is one that this server used earlier, but the replica's offset
+     * is past the point at which this server switched IDs.
      */
     DIVERGED,
     /** The replica is ahead of this server's stream. */
     AHEAD,
-    /** The offset is inside a command, so the replica has diverged despite a matching ID. */
+    /**
+     * The replication ID matches, but the replica's offset falls in the middle of a command in this
+     * server's stream. The two streams must therefore differ.
+     */
     WITHIN_COMMAND,
     /** The offset is no longer in memory, and there is no AOF. */
     BEFORE_BACKLOG,

@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A resync decision from the ledger, paired with its outcome.
+ * A past resync as recorded in the ledger: the decision, and how the resync ended.
  *
  * @param millis time of the decision, in milliseconds since the epoch
- * @param end null if no outcome is recorded
+ * @param end null if the ledger does not say how the resync ended
  */
 public record ResyncEntry(long millis, ResyncDecision decision, @Nullable ResyncEnd end) {
   /** Extracts the entries from ledger records, oldest first. */

@@ -68,8 +68,8 @@ public final class ResyncPolicy {
           .as(Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "its offset is in the backlog", "");
     }
     if (log == null) {
-      // The decision names a setting that would have avoided this full sync. A larger backlog would
-      // have done so too, but name appendonly, because the AOF also survives a restart.
+      // Tell the operator that appendonly would have avoided this full sync. A larger backlog would
+      // have helped too, but unlike the AOF, it does not survive a restart.
       return full(
           asked, Rule.BEFORE_BACKLOG, "its offset is no longer in the backlog", LOG_SETTING);
     }

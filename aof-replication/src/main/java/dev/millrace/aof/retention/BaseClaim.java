@@ -6,12 +6,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reservation that keeps a base snapshot, and the AOF after it, until a replica has loaded that
- * snapshot.
+ * A reservation that keeps a base snapshot and the segments after it on disk, until a replica has
+ * loaded that snapshot.
  *
  * @param holder a number that identifies the replica, even across restarts
- * @param stream the {@link Claim} on the AOF from the snapshot's offset on. When that claim
- *     expires, the snapshot is released too
+ * @param stream the {@link Claim} that protects those segments. When it expires, the whole
+ *     reservation ends
  */
 public record BaseClaim(int holder, Claim stream) {
   private static final Pattern MARKER = Pattern.compile("claim-(\\d{1,18})-([0-9a-f]{8})");

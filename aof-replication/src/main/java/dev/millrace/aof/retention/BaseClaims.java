@@ -11,9 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas' reservations ({@link BaseClaim}) on the base snapshots of one AOF. A reserved base
- * survives AOF rewrites, but is still deleted if disk space runs low. Each reservation is persisted
- * in a marker file, because startup deletes surplus bases before any replica can reconnect.
+ * Tracks which base snapshots of an AOF are reserved for replicas ({@link BaseClaim}). A reserved
+ * base survives AOF rewrites, but is still deleted if disk space runs low. Each reservation is
+ * saved in a marker file. Otherwise a restart would delete the base before its replica could
+ * reconnect.
  *
  * <p>Threads: {@link #all} and {@link #set} never block and may be called by any thread. The other
  * methods require {@code SegmentedLog}'s lock.

@@ -1,12 +1,15 @@
 package dev.millrace.aof.retention;
 
 /**
- * Asks retention to keep the AOF from a replica's offset on, even beyond the size and time limits.
- * Unlike a {@link Pin}, a claim is best-effort: the data is still deleted if disk space runs low.
+ * Marks the part of the AOF that a replica still needs. The server keeps those segments even if
+ * they exceed the retention size or time. A claim is best-effort: the segments are still deleted if
+ * disk space runs low.
  *
- * @param offset the replica's acknowledged offset
- * @param disconnectedOffset the stream's end offset when the replica disconnected. The claim
- *     expires once the AOF has grown by the retention size since the disconnect.
+ * <p>Unlike a {@link Pin}, a claim can expire. After the replica disconnects, the claim lasts until
+ * the AOF has grown by the retention size.
+ *
+ * @param offset the replica's acknowledged offset; the replica needs everything after it
+ * @param disconnectedOffset the stream's end offset when the replica disconnected
  */
 public record Claim(long offset, long disconnectedOffset) {
   private static final long CONNECTED = Long.MAX_VALUE;

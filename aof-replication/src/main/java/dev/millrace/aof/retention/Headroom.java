@@ -1,14 +1,15 @@
 package dev.millrace.aof.retention;
 
 /**
- * The bytes and time left before a partial resync from a given offset becomes impossible.
+ * Says how close a replica is to needing a full sync: how much can still be written, and how much
+ * time can pass, before the data at its offset is deleted.
  *
- * <p>The values assume the worst case: no further segment is compressed, and a new base snapshot
- * makes older segments deletable immediately. BGREWRITEAOF or a full sync can create such a
- * snapshot at any time.
+ * <p>The values assume the worst case. First, no further segment is compressed. Second, a new base
+ * snapshot is written at once, after which a restart no longer needs the existing segments.
+ * BGREWRITEAOF or a full sync can create such a snapshot at any time.
  *
  * @param bytes how much the replication stream may grow
- * @param windowBytes the value of {@code bytes} for a replica with no lag
+ * @param windowBytes how much the stream could grow if the replica had no lag
  * @param setting the directive that limits the bytes; empty if free disk space is the limit
  * @param millis how much time may pass; {@link Long#MAX_VALUE} without a retention time
  * @param windowMillis the retention time, or {@link Long#MAX_VALUE}
@@ -22,7 +23,10 @@ public record Headroom(
         Math.max(0, windowBytes - usedBytes), windowBytes, setting, Long.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  /** Applies the byte limit of {@code other} if it is tighter. */
+  /**
+   * Combines two headrooms. The result has the byte limit of the one with fewer bytes left, and the
+   * time limit of this one.
+   */
   public Headroom limitedBy(Headroom other) {
     return other.bytes < bytes
         ? new Headroom(other.bytes, other.windowBytes, other.setting, millis, windowMillis)

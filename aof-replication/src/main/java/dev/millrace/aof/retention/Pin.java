@@ -5,8 +5,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents deletion of any segment with bytes at or after {@link #offset} (law L3). The server's
- * own writes have priority over readers, so a reader's pin is revoked when disk space runs low.
+ * Prevents deletion of any segment with bytes at or after {@link #offset} (law L3). If disk space
+ * runs low, the pin of a replica or other reader is revoked, so that the server can delete segments
+ * and keep accepting writes.
  *
  * <p>Owned by: the thread that took the pin; {@link #close} is thread-safe.
  */
@@ -38,7 +39,10 @@ public final class Pin implements AutoCloseable {
     return offset;
   }
 
-  /** Releases everything before {@code newOffset}; called by the owner only. */
+  /**
+   * Moves the pin forward, so that the segments before the new offset may be deleted. Only the
+   * pin's owner may call this.
+   */
   public void advance(long newOffset) {
     Check.that(
         newOffset >= offset, "a pin cannot go back: found %d, expected %d", newOffset, offset);

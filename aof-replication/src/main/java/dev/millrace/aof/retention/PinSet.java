@@ -5,9 +5,11 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The set of open {@link Pin}s. Lock-free, because the executor also takes pins and must never wait
- * (law L6). The set is small: one pin per transfer, snapshot, restore point and tailing reader.
- * Owned by: no thread; thread-safe.
+ * The set of open {@link Pin}s. It is lock-free, because the executor also takes pins and must
+ * never wait (law L6). Each change copies the set, which is small: there is one pin per transfer,
+ * snapshot, restore point and tailing reader.
+ *
+ * <p>Owned by: no thread; thread-safe.
  */
 public final class PinSet {
   private static final Pin[] NONE = {};
@@ -39,7 +41,10 @@ public final class PinSet {
     return least;
   }
 
-  /** Whether the server itself has pinned anything before {@code end}. */
+  /**
+   * Whether any pin below the given offset belongs to the server itself rather than to a reader.
+   * Such a pin cannot be revoked.
+   */
   public boolean isServerBefore(long end) {
     return Arrays.stream(all())
         .anyMatch(pin -> pin.holder() == Pin.Holder.SERVER && pin.offset() < end);

@@ -14,9 +14,15 @@ public enum RetentionLimit {
   /** The AOF would take more than half of the free disk space. This limit is not configurable. */
   VOLUME("", "its segment was deleted for lack of free space on the volume"),
 
-  /** A segment was found missing or corrupt, so nothing before its end can be served. */
+  /**
+   * A segment is missing or corrupt. Readers cannot get past it, so it is deleted along with all
+   * older segments.
+   */
   BAD_SEGMENT("", "a segment that it needs is missing or corrupt"),
-  /** The AOF is in memory and retains only the data being sent. */
+  /**
+   * The AOF is kept in memory instead of on disk, so segments are dropped soon after replicas have
+   * received them.
+   */
   MEMORY("repl-backlog-size", "its offset is no longer in memory and no AOF can be written to dir");
 
   private final String setting;

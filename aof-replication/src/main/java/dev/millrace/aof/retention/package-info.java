@@ -1,6 +1,6 @@
 /**
- * Pins and claims, with which readers protect a part of the AOF from deletion (law L3). Also
- * defines the retention limits, some of which override that protection.
+ * Classes that protect AOF segments from deletion while replicas or other readers need them (law
+ * L3). Also defines the retention limits, some of which override that protection.
  */
 @NullMarked
 package dev.millrace.aof.retention;

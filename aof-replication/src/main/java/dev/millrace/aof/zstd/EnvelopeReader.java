@@ -86,9 +86,9 @@ public final class EnvelopeReader implements ReadableByteChannel {
     }
     into.put(head.array(), head.position(), count);
     head.position(head.position() + count);
-    // So far we have returned only the few bytes that were read to detect the format. For an RDB,
-    // read on: more data always follows, and the loader expects full buffers. For a replication
-    // stream, return now, because another read could block.
+    // The caller's buffer now holds only the few bytes that we read to detect the format. For an
+    // RDB, read more: more data always follows, and the loader expects full buffers. For a
+    // replication stream, return now, because another read could block.
     boolean readsOn = expected == Envelope.RDB && into.hasRemaining();
     return readsOn ? count + Math.max(0, source.read(into)) : count;
   }

@@ -52,8 +52,9 @@ final class FrameDecoder implements AutoCloseable {
   private final Arena arena;
   private final ByteBuffer input;
 
-  // Decoded bytes: [0, delivered) were returned to the caller, [delivered, released) are ready to
-  // return, and [released, position) await the frame's checksum.
+  // The decoded bytes, in three parts. Bytes [0, delivered) were already returned to the caller.
+  // Bytes [delivered, released) are ready to return. The rest are held back until the frame's
+  // checksum is verified.
   private final ByteBuffer output;
   private int delivered;
   private int released;

@@ -17,7 +17,10 @@ import java.nio.ByteBuffer;
 public final class FrameEncoder implements AutoCloseable {
   public static final int PLAIN_BYTES_MAX = SeekTable.FRAME_BYTES;
 
-  /** Maximum output of one call, including up to 128 KiB buffered by an earlier {@link #append}. */
+  /**
+   * The most bytes that one call can write. Includes up to 128 KiB that an earlier {@link #append}
+   * may have left in zstd's buffer.
+   */
   public static final int ENCODED_BYTES_MAX = SeekTable.STORED_FRAME_BYTES_MAX + (128 << 10);
 
   private final ZstdCompressCtx compressor;
@@ -38,7 +41,8 @@ public final class FrameEncoder implements AutoCloseable {
 
   /**
    * Adds bytes to the current frame without ending it. Some output may be buffered until the next
-   * call. Prefer {@link #frame}, because zstd-jni's streaming calls delay garbage collection.
+   * call. Prefer {@link #frame}: this method uses zstd-jni's streaming API, which delays garbage
+   * collection while it runs.
    */
   public void append(ByteBuffer plain, ByteBuffer into) {
     compressor.compressDirectByteBufferStream(into, plain, EndDirective.CONTINUE);

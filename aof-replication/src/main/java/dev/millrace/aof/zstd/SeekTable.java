@@ -31,7 +31,7 @@ public final class SeekTable {
   public static final int STORED_FRAME_BYTES_MAX = FRAME_BYTES + FRAME_BYTES / 128;
 
   static final int METADATA_BYTES_MAX = 64 << 20;
-  // Allows 1 TiB of uncompressed data, which needs a seek table of 32 MiB.
+  // This many frames hold 1 TiB of uncompressed data, and need a seek table of 32 MiB.
   static final int FRAMES_MAX = 1 << 22;
 
   private static final int METADATA_MAGIC = 0x184D2A50;

@@ -75,7 +75,10 @@ public final class SeekableWriter implements AutoCloseable {
     return finish(new byte[0]);
   }
 
-  /** Finishes with a metadata frame of up to 64 MiB; see {@link SeekTable#readMetadata}. */
+  /**
+   * Like {@link #finish()}, but also stores up to 64 MiB of metadata, which {@link
+   * SeekTable#readMetadata} reads back.
+   */
   public SeekTable finish(byte[] metadata) throws IOException {
     Check.that(metadata.length <= SeekTable.METADATA_BYTES_MAX, "too much metadata");
     writeLastFrame();

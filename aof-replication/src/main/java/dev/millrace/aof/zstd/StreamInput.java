@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class StreamInput implements AutoCloseable {
   private static final int COPY_BYTES = 64 << 10;
 
-  /** The underlying connection, which throws at end of stream. */
+  /**
+   * The connection to the master. At the end of the stream, a read throws instead of returning -1.
+   */
   @FunctionalInterface
   public interface Source {
     /** Reads the available bytes; may return 0. */

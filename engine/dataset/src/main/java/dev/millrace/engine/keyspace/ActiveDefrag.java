@@ -36,7 +36,10 @@ public final class ActiveDefrag {
   /** The percentage of executor time given to defragmentation; 0 while no pass is running. */
   private int effortPercent;
 
-  /** The remaining time budget; negative after a step has overrun it. */
+  /**
+   * How long defragmentation may still run before it must pause. Negative if the last step ran
+   * over.
+   */
   private long savedNanos;
 
   private long earnedUntilNanos;
@@ -44,8 +47,8 @@ public final class ActiveDefrag {
   private long checkedReservedBytes;
   private long peakUsedBytes;
 
-  // The fragmented bytes that the last pass could not reclaim (or 0), and the time at which that
-  // pass ended.
+  // If the last pass could not move any block: the fragmented bytes that remained, and the time at
+  // which that pass ended. Otherwise stuckBytes is 0.
   private long stuckBytes;
   private long stuckNanos;
 
@@ -85,9 +88,9 @@ public final class ActiveDefrag {
     checkedReservedBytes = memory.reservedBytes();
     peakUsedBytes = Math.max(peakUsedBytes, memory.usedBytes());
     if (policy.enabled() && memory.usedBytes() < peakUsedBytes / 2) {
-      // Memory usage has fallen below half of its peak, so release the memory that was prefaulted
-      // for growing hash tables. This normally happens at the end of a defragmentation pass, but
-      // FLUSHDB and FLUSHALL do not trigger a pass.
+      // Memory usage has fallen below half of its peak, so release the pages that were prefaulted
+      // for larger hash tables. The end of a defragmentation pass releases them too, but FLUSHDB
+      // and FLUSHALL free memory without triggering a pass.
       peakUsedBytes = memory.usedBytes();
       memory.releasePrepared();
     }
@@ -103,8 +106,8 @@ public final class ActiveDefrag {
   }
 
   /**
-   * Defragments for the time budget accrued since the last call. Called after each executor loop
-   * iteration.
+   * Defragments for a percentage of the time that has passed since the last call. Called after each
+   * executor loop iteration.
    *
    * @return the time spent, in nanoseconds
    */
@@ -154,8 +157,9 @@ public final class ActiveDefrag {
     checkedReservedBytes = memory.reservedBytes();
     stuckBytes = 0;
     if (mover.hits() == hitsBeforePass) {
-      // The pass moved nothing. The remaining fragmentation is in cached empty slabs, or in blocks
-      // that belong to no key.
+      // The pass moved nothing, so the remaining waste is due to cached empty slabs, or to blocks
+      // that belong to no key. Release the slabs. Remember the rest, so that it does not trigger
+      // another pass at once.
       memory.trim();
       stuckBytes = memory.reclaimableBytes();
       stuckNanos = clock.nanos();

@@ -68,8 +68,9 @@ final class ActiveExpiry {
   }
 
   /**
-   * Deletes expired keys and then expired hash fields, each for about the given time. If the fields
-   * ran out of time in their last run, the keys get only half of the time, and vice versa.
+   * Deletes expired keys, and then expired hash fields. Each of the two phases runs for about the
+   * given time. A phase gets only half of that time if the other phase could not finish its last
+   * run.
    *
    * @return the number of keys deleted
    */
@@ -126,8 +127,9 @@ final class ActiveExpiry {
   }
 
   /**
-   * On a replica, deletes expired keys whose TTL was set by a local client, for about the given
-   * time. Returns the number deleted.
+   * Runs active expiry on a replica for about the given time. Deletes only the keys whose TTL was
+   * set by the replica's own clients, because the master expires all others. Returns the number
+   * deleted.
    */
   int ownSlice(long budgetNanos) {
     long start = keyspace.clock().nanos();
@@ -213,7 +215,8 @@ final class ActiveExpiry {
     int expired = 0;
     for (int buckets = 0; sampled < wanted && buckets < keysPerLoop * BUCKETS_PER_KEY; buckets++) {
       database.tables().scanExpiring(sample);
-      // Delete a bucket's expired keys before scanning on, so that no key is collected twice.
+      // Delete the expired keys before scanning the next bucket. The scan may visit a key again,
+      // and would then queue it for deletion twice.
       while (!past.isEmpty()) {
         long entry = past.remove();
         if (!database.tables().isCopy(entry)) {

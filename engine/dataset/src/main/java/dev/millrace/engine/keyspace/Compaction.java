@@ -4,16 +4,16 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Relocation;
 
 /**
- * An incremental defragmentation pass. It passes every memory block of the keyspace to a {@link
+ * An incremental defragmentation pass. It offers every memory block of the keyspace to a {@link
  * BlockMover}: the tables, the entries, and the memory that values own outside their entries.
  *
  * <p>Commands run between the steps. A step changes only addresses, which clients and snapshots
  * cannot observe. If a command causes the pass to miss a block, the next pass handles that block.
  *
- * <p>Between steps, the pass keeps its cursors. It also keeps the addresses of the current bucket's
- * entries whose values are not defragmented yet. A command may free such an entry, so each address
- * is looked up in its table before use, as in {@link Eviction}. Decision 0029 lists all other code
- * that holds addresses.
+ * <p>One step handles the entries of a bucket, and queues their addresses. The following steps
+ * handle the values of those entries. A command may free a queued entry in the meantime, so the
+ * pass first checks that the address is still in the table, as {@link Eviction} does. Decision 0029
+ * lists all other code that holds addresses.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,12 +33,12 @@ public final class Compaction {
   private final LongQueue waiting = new LongQueue();
 
   /**
-   * Index of the database being defragmented. The index after the last database stands for {@link
-   * Keyspace#aside}.
+   * Index of the database being defragmented. An index equal to the number of databases means the
+   * hidden database for temporary entries ({@link Keyspace#aside}).
    */
   private int database;
 
-  // The key whose value is being defragmented; entry is 0 if there is none.
+  // The entry whose value is being defragmented, or 0 if there is none, and the hash of its key.
   private long entry;
   private long hash;
   private boolean keyHit;

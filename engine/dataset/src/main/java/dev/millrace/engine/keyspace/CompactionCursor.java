@@ -1,9 +1,11 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * The defragmentation progress within a value or a database's tables. It holds no addresses, and
- * its indexes are validated before use, so it stays safe even if a command replaces the value with
- * another type between steps.
+ * Remembers how far defragmentation has got in a value or in a database's tables.
+ *
+ * <p>A command may change the value between two steps, or even replace it with another type. The
+ * cursor stays safe to use, because it holds no addresses, and its indexes are validated before
+ * use.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,8 +36,8 @@ public final class CompactionCursor {
   }
 
   /**
-   * Sets the next position. A position of 0 means that the current {@link #part} is done, and moves
-   * to the next part.
+   * Records where the next step continues. Pass 0 when the current structure is finished; the
+   * cursor then moves on to the next one ({@link #part}).
    */
   public void advance(long nextPosition) {
     position = nextPosition;
@@ -45,8 +47,8 @@ public final class CompactionCursor {
   }
 
   /**
-   * Selects a consumer group and a consumer of a Redis Stream, and moves to the start of one of
-   * their internal structures ({@link #part}).
+   * For a Redis Stream: moves the cursor to the start of an internal structure ({@link #part}) of
+   * the given consumer group or consumer.
    */
   public void begin(int newPart, long groupRank, long consumerRank) {
     part = newPart;

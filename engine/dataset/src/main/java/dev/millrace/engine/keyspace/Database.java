@@ -4,29 +4,34 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * One database: its entries by key, and the subset with an expiry. Keys are passed as an address, a
- * length and a {@link Keyspace#hash}; entries are returned as addresses (see {@link Entry}).
+ * One Redis database. It maps keys to entries, and tracks which entries have an expiry. Keys are
+ * passed as an address, a length and a {@link Keyspace#hash}; entries are returned as addresses
+ * (see {@link Entry}).
  *
- * <p>A method that returns an entry may have moved it, invalidating the address passed in. Key and
- * value arguments must not point into the entry being replaced or changed.
+ * <p>A method that takes an entry and returns one may have moved the entry. The caller must then
+ * use only the returned address. Key and value arguments must not point into the entry being
+ * replaced or changed.
  *
- * <p>The {@link ExpiryMode} determines which entries are <em>live</em>. In {@link
- * ExpiryMode#DELETE}, an expired entry is deleted and reported on access.
+ * <p>An entry is <em>live</em> unless the current {@link ExpiryMode} treats it as expired. In
+ * {@link ExpiryMode#DELETE}, accessing an expired entry deletes it and notifies a listener.
  *
  * <p>This class is the hot path: looking up, writing and deleting one key. The rarer operations are
  * in {@link KeyExpiry}, {@link KeyMoves} and {@link KeyIteration}, which follow the same rules.
  *
- * <p>No method here touches watchers or propagates anything, except through the listeners of {@link
- * Keyspace}. Owned by: executor thread.
+ * <p>This class does not invalidate a WATCH or write to the replication stream, except through the
+ * listeners of {@link Keyspace}. Owned by: executor thread.
  */
 public final class Database {
   /** Expiry argument meaning that the key does not expire. */
   public static final long NO_EXPIRY = Entry.NO_EXPIRY;
 
-  /** Expiry argument that keeps the replaced entry's expiry, if any. */
+  /** Pass this as the expiry to keep the key's current TTL, as SET KEEPTTL does. */
   public static final long KEEP_EXPIRY = -2;
 
-  /** Time that a synchronous flush spends freeing memory; keeps the command under 1 ms (law L6). */
+  /**
+   * How long a synchronous FLUSHDB or FLUSHALL frees memory before it leaves the rest to lazy
+   * freeing. This limit keeps the command under 1 ms (law L6).
+   */
   static final long FLUSH_NANOS = 300_000;
 
   private final Keyspace keyspace;
@@ -104,15 +109,18 @@ public final class Database {
     tables.touch(hash);
   }
 
-  /** Prefetch stage 2: returns the entry that the lookup will most likely find, or 0. */
+  /**
+   * Prefetch stage 2, after {@link #prefetch}. Returns the entry that an upcoming lookup will most
+   * likely find, so that the caller can prefetch it. Returns 0 if there is none.
+   */
   public long likely(long hash) {
     return tables.likely(hash);
   }
 
   /**
-   * Prefetch stage 3, for commands that look up a field or member of a collection. Returns the
-   * address of the state block of the collection's dict ({@link ValueType#membersDict}), or 0 if
-   * there is no dict. Only the key's hash is compared, so the result may belong to another key.
+   * Prefetch stage 3, for commands such as HGET that search within a collection. Returns the
+   * address at which the collection's dict is stored ({@link ValueType#membersDict}), or 0 if there
+   * is no dict. The key is matched only by its hash, so the result may belong to another key.
    */
   public long membersDict(long hash) {
     long entry = tables.likely(hash);
@@ -443,8 +451,9 @@ public final class Database {
   }
 
   /**
-   * Creates an entry that has no key and is in no table. Use it to free a large piece of a value
-   * lazily: write the removed piece as this entry's inline value, and then call {@link #release}.
+   * Creates an entry that has no key and is in no table. Such an entry lets a command free a large
+   * removed part of a value lazily. The command stores that part as the entry's value, and then
+   * passes the entry to {@link #release}.
    */
   public long createDetached(int type, int encoding, int inlineBytes) {
     return store.create(0, 0, type, encoding, true, 0, inlineBytes, 0, NO_EXPIRY);

@@ -82,7 +82,10 @@ public final class Entry {
 
   static final int FLAG_EXPIRES = 1;
 
-  /** The value owns external memory, so its type must handle freeing, copying and sizing. */
+  /**
+   * Set if the value owns memory outside the entry. The value's {@link ValueType} then frees,
+   * copies and measures that memory.
+   */
   static final int FLAG_EXTERNAL = 2;
 
   private static final int ENCODING_SHIFT = 4;
@@ -197,7 +200,10 @@ public final class Entry {
     return Memory.bytes(valueAddress(entry), Math.toIntExact(valueLength(entry)));
   }
 
-  /** The 24 access bits: LRU seconds, or LFU minutes and counter. {@link Recency} reads them. */
+  /**
+   * Returns the 24 bits that record the entry's use for LRU or LFU eviction. {@link Recency}
+   * defines their format.
+   */
   static int access(long entry) {
     return (int) (Memory.getLong(entry) >>> ACCESS_SHIFT) & 0xFFFFFF;
   }
@@ -213,7 +219,10 @@ public final class Entry {
     return ((header >>> KEY_SHIFT) & 0xFF) == LONG_KEY ? bytes + LONG_KEY_BYTES : bytes;
   }
 
-  /** The key's offset in an entry with this key length and expiry flag. */
+  /**
+   * Returns how many bytes precede the key in an entry: the header, the optional expiry and the
+   * optional long key length.
+   */
   static int prefixBytes(int keyLength, boolean expires) {
     return HEADER_BYTES
         + (expires ? EXPIRY_BYTES : 0)

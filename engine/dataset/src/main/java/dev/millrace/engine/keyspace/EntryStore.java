@@ -64,8 +64,8 @@ final class EntryStore {
   }
 
   /**
-   * Reuses an entry's allocation for a new value and expiry under the same key. The entry must own
-   * no external memory, and the new content must {@link #fits fit}.
+   * Reuses an entry's allocation for a new value and expiry under the same key. Call this only if
+   * {@link #fits} returned true and the old value owns no memory outside the entry.
    */
   void recreate(
       long entry,
@@ -95,8 +95,10 @@ final class EntryStore {
   }
 
   /**
-   * Makes a shallow copy of an entry under another key, with the given LRU/LFU bits. Both entries
-   * share the value's external memory until the caller transfers or duplicates that memory.
+   * Makes a shallow copy of an entry under another key, with the given LRU/LFU bits. If the value
+   * owns memory outside the entry, both entries now point to that memory. The caller must then
+   * either drop the original with {@link #freeShell}, or duplicate the memory with {@link
+   * #separate}.
    */
   long copyUnder(long entry, long keyAddress, int keyLength, int access) {
     int inlineBytes = Entry.inlineBytes(entry);
@@ -115,7 +117,7 @@ final class EntryStore {
     return copy;
   }
 
-  /** Duplicates the external memory of a shallow copy made by {@link #copyUnder}. */
+  /** Turns a shallow copy made by {@link #copyUnder} into a deep copy. */
   void separate(long original, long copy) {
     if (Entry.isExternal(original)) {
       typeOf(original).duplicate(original, copy);
@@ -123,9 +125,10 @@ final class EntryStore {
   }
 
   /**
-   * Sets or clears the expiry by shifting key and value within the allocation.
+   * Adds or removes the entry's expiry field in place. The field precedes the key, so the key and
+   * value are shifted.
    *
-   * @return whether there was room; otherwise nothing has changed
+   * @return false, without any change, if the allocation is too small
    */
   boolean shiftForExpiry(long entry, long expireAt) {
     boolean expires = expireAt != Entry.NO_EXPIRY;
@@ -166,7 +169,10 @@ final class EntryStore {
     return copy;
   }
 
-  /** Returns a copy with a new expiry and inline capacity, which takes over any external memory. */
+  /**
+   * Returns a copy of the entry with the given expiry and the given room for its inline value. The
+   * copy takes over any memory that the value owns outside the entry.
+   */
   long moved(long entry, int inlineRoom, long expireAt) {
     int inlineBytes = Entry.inlineBytes(entry);
     long copy =
@@ -238,7 +244,8 @@ final class EntryStore {
   }
 
   /**
-   * Frees up to {@code effort} parts of the value, and the entry once none are left.
+   * Frees up to {@code effort} parts of the value. When the whole value is freed, also frees the
+   * entry.
    *
    * @return whether more remains
    */
@@ -250,7 +257,10 @@ final class EntryStore {
     return false;
   }
 
-  /** Frees the entry but not the value's external memory, which another entry has taken over. */
+  /**
+   * Frees only the entry's own allocation. Use when a copy has taken over the memory that the value
+   * owns outside the entry.
+   */
   void freeShell(long entry) {
     memory.free(entry);
   }

@@ -145,7 +145,10 @@ class EntryTables implements AutoCloseable {
     }
   }
 
-  /** Updates the table of hashes with field TTLs after an entry's encoding changed. */
+  /**
+   * Call after an entry's encoding has changed. The encoding says whether a hash can have field
+   * TTLs, so the entry may have to enter or leave the table of such hashes.
+   */
   void encodingChanged(long entry, long hash, boolean hadExpiringFields) {
     boolean has = Entry.hasExpiringFields(entry);
     if (has != hadExpiringFields) {
@@ -165,7 +168,10 @@ class EntryTables implements AutoCloseable {
     }
   }
 
-  /** Records that a replica's local client set the entry's expiry. */
+  /**
+   * On a replica, records that the entry's TTL was set by a client rather than by the master. The
+   * replica must expire such an entry itself.
+   */
   void expiryIsOwn(long entry, long hash) {
     if (!ownExpiring.contains(entry, hash)) {
       ownExpiring.insert(entry, hash);

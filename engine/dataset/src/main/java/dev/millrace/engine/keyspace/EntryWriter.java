@@ -1,17 +1,18 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * Receives the entries of a {@link SnapshotWalk}. Called on the executor thread, from {@link
- * SnapshotWalk#advance} or from a command that is about to modify an unvisited bucket. It must not
- * block or modify the keyspace, and must copy any data it needs before returning.
+ * Receives the entries of a snapshot ({@link SnapshotWalk}) on the executor thread. Most calls come
+ * from {@link SnapshotWalk#advance}. A command also calls the writer, just before it modifies a
+ * bucket that the snapshot has not saved yet. The writer must not block or modify the keyspace, and
+ * must copy any data it needs before returning.
  */
 @FunctionalInterface
 public interface EntryWriter {
   /**
-   * Writes one entry as of the snapshot point.
+   * Writes one entry, which is unchanged since the snapshot began. Entries of different databases
+   * may arrive in any order.
    *
-   * @param database the database index at the snapshot point; calls for different databases
-   *     interleave
+   * @param database the index that the entry's database had when the snapshot began
    */
   void write(int database, long entry);
 

@@ -49,7 +49,10 @@ public enum EvictionPolicy {
     return null;
   }
 
-  /** Whether the access bits of entries are LFU counters (OBJECT FREQ) or LRU times. */
+  /**
+   * Whether this is an LFU policy. If so, entries store an access counter (OBJECT FREQ) instead of
+   * their last access time.
+   */
   public boolean isLfu() {
     return choice == Choice.LFU;
   }

@@ -9,11 +9,14 @@ public enum ExpiryMode {
   DELETE,
 
   /**
-   * For a replica's own clients, and while writes are paused: an expired key is treated as absent,
-   * but stays until the master deletes it.
+   * An expired key is treated as absent, but stays in memory until the master deletes it. Used for
+   * a replica's own clients, and while writes are paused.
    */
   HIDE,
 
-  /** For the master's stream on a replica, and for loading: expired keys remain visible. */
+  /**
+   * Expired keys remain visible. Used while a replica applies its master's commands, and while
+   * loading data.
+   */
   IGNORE
 }

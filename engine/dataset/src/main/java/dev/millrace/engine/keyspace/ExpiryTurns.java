@@ -1,10 +1,10 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * Schedules active expiry in short time slices. One slice runs ten times a second and measures how
- * much has expired. While many expired keys remain, extra slices run between executor loop
- * iterations. They use a limited share of the executor's time under load, and nearly all the time
- * when idle. Each slice is capped to limit client latency.
+ * Schedules active expiry in short time slices. A regular slice runs ten times a second. If it
+ * leaves many expired keys behind, extra slices run between executor loop iterations. Under load,
+ * the extra slices get a limited share of the executor's time. On an idle server they get nearly
+ * all of it. Each slice has a time limit, to keep client latency low.
  *
  * <p>Owned by: executor thread.
  */
@@ -13,8 +13,8 @@ public final class ExpiryTurns {
   private static final long SLICE_NANOS_MAX = 500_000;
 
   /**
-   * Expiry waits until at least this much time budget has accrued, because a shorter run would be
-   * mostly overhead.
+   * The shortest extra run of active expiry. With less time available, the run is postponed,
+   * because it would be mostly overhead.
    */
   private static final long SLICE_NANOS_MIN = 50_000;
 
@@ -38,8 +38,8 @@ public final class ExpiryTurns {
 
   /**
    * Deletes more expired keys if the last run left some behind. Called after each executor loop
-   * iteration. Under load, does nothing until expiry's share of the elapsed time is enough for a
-   * run.
+   * iteration. Under load, expiry may use only a percentage of the elapsed time, so a call does
+   * nothing if the last run was too recent.
    *
    * @param busy whether there were client requests since the last call
    * @return whether expired keys or fields are still left over

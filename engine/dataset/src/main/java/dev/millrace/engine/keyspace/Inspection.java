@@ -41,7 +41,10 @@ public final class Inspection {
     return recency.frequency(Entry.access(entry));
   }
 
-  /** Sets the entry's idle time (RESTORE, loading). No effect under an LFU policy. */
+  /**
+   * Sets the entry's idle time, for RESTORE or when loading an RDB. Does nothing under an LFU
+   * policy.
+   */
   public void setIdleSeconds(long entry, long seconds) {
     if (!recency.isLfu()) {
       Entry.setAccess(entry, recency.idleFor(seconds));

@@ -9,13 +9,14 @@ import java.util.Locale;
  */
 public enum JsonDialect {
   /**
-   * The module is not known, so commands whose meaning depends on the dialect cannot be applied.
+   * It is not known which JSON module wrote the commands. A command that the modules interpret
+   * differently therefore cannot be applied.
    */
   UNKNOWN,
   /**
    * Millrace's own dialect. It equals {@link #REDIS}, except that JSON.MSET and the FPHA option of
-   * JSON.SET behave as in Millrace 0.2.0. That release wrote both to the replication stream, and
-   * later releases never do.
+   * JSON.SET behave as in Millrace 0.2.0. Later releases never propagate that command or option, so
+   * a Millrace stream that contains them comes from 0.2.0.
    */
   MILLRACE,
   /** RedisJSON 8.6 and later. Also used for commands from this server's own clients. */

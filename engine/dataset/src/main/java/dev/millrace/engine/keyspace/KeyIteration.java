@@ -43,8 +43,8 @@ public final class KeyIteration {
       if (keyspace.expiryMode() == ExpiryMode.DELETE) {
         database.expiry().expireNow(entry);
       } else if (tables.expiring().size() == tables.size() && tries == ALL_VOLATILE_TRIES) {
-        // Every key has a TTL, and all of them may have expired while a replica waits for the
-        // master's DELs. Stop searching and return an expired key, as Redis does.
+        // There may be no live key to find: every key has a TTL, and a replica keeps expired keys
+        // until the master deletes them. Stop searching and return an expired key, as Redis does.
         return entry;
       }
     }

@@ -28,8 +28,8 @@ public final class KeyMoves {
    */
   public long rename(
       long entry, long hash, Database to, long newKeyAddress, int newKeyLength, long newHash) {
-    // Notify a running snapshot before copying the entry. The snapshot may respond by storing its
-    // progress inside the value, and the copy must include that change.
+    // Notify a running snapshot before copying the entry. The snapshot may then mark the value as
+    // being saved, and the copy must carry that mark.
     from.tables().aboutToChange(hash);
     long renamed = store.copyUnder(entry, newKeyAddress, newKeyLength, Entry.access(entry));
     from.tables().unlink(entry, hash);

@@ -6,8 +6,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that clients watch or block on, by database and name, whether or not they exist. Each
- * name is copied to its own allocation; lookups do not allocate.
+ * A hash table of the keys that clients WATCH or block on, indexed by database and key name. Such a
+ * key need not exist in the dataset, so the table keeps its own copy of each name. Lookups do not
+ * allocate.
  *
  * <p>Owned by: executor thread.
  */

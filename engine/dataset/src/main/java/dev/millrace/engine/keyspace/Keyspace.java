@@ -65,8 +65,9 @@ public final class Keyspace implements AutoCloseable {
    * @param memory the allocator for entries and tables; the keyspace does not close it
    * @param random for sampling and the LFU counter
    * @param databases the number of databases, at least one
-   * @param hashing the key hash; if it {@link KeyHashing#tellsSlots encodes slots}, database 0 (the
-   *     only one in a cluster) is partitioned by {@link #slots}
+   * @param hashing the hash function for keys. In cluster mode, its hashes {@link
+   *     KeyHashing#tellsSlots include the hash slot}. Database 0, the only one that a cluster uses,
+   *     is then partitioned by slot ({@link #slots})
    */
   public Keyspace(
       SlabAllocator memory,
@@ -164,7 +165,8 @@ public final class Keyspace implements AutoCloseable {
   /**
    * SWAPDB: exchanges the contents of two databases. Call {@link Watches#swapping} first.
    *
-   * @throws IllegalStateException if there are {@link #slots}, which only database 0 supports
+   * @throws IllegalStateException in cluster mode, because only database 0 is partitioned into
+   *     {@link #slots}
    */
   public void swap(int a, int b) {
     if (slots != null) {
@@ -395,7 +397,10 @@ public final class Keyspace implements AutoCloseable {
     return expiryTurns;
   }
 
-  /** The active defragmenter, which returns sparse slabs to the OS. */
+  /**
+   * Returns the active defragmenter, which empties sparsely used slabs so that their memory can be
+   * released.
+   */
   public ActiveDefrag defrag() {
     return defrag;
   }
@@ -464,12 +469,15 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * Swaps entries and memory with another keyspace in constant time. Each keyspace must be the sole
-   * user of its allocator. Call {@link Watches#flushingAll} both before and after the swap. The
-   * swap leaves {@code other} unusable; free its memory with {@link SlabAllocator#abandon}.
+   * Replaces this keyspace's data with that of another keyspace, in constant time, by swapping
+   * their entries and memory. Neither keyspace may share its allocator with anything else. Call
+   * {@link Watches#flushingAll} both before and after the swap.
    *
-   * @param other a keyspace with the same configuration that was never snapshotted. The thread that
-   *     filled it must have called {@link SlabAllocator#handOver}
+   * <p>Afterwards the other keyspace is unusable. Free its memory with {@link
+   * SlabAllocator#abandon}.
+   *
+   * @param other must have the same configuration, and must never have had a snapshot. The thread
+   *     that filled it must have called {@link SlabAllocator#handOver}
    */
   public void exchange(Keyspace other) {
     if (walk != null

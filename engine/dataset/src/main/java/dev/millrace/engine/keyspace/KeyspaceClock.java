@@ -11,8 +11,8 @@ public interface KeyspaceClock {
   long millis();
 
   /**
-   * Returns the server's wall clock time minus {@link #millis}. This is normally 0, but with
-   * synchronous replication the clock used for expiry can run behind.
+   * Returns how far {@link #millis} is behind the server's wall clock. The result is normally 0.
+   * With synchronous replication, keys expire by a separate clock, which can fall behind.
    */
   default long lagMillis() {
     return 0;

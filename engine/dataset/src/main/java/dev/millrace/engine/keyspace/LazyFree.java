@@ -7,9 +7,10 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees unreachable memory incrementally, so that FLUSHALL or DEL of a large value does not stall
- * the executor. Handles the tables of flushed databases and values with many allocations. Queued
- * memory still counts as used, and cannot exceed what was in use before the deletion.
+ * Frees deleted data incrementally, so that FLUSHALL or DEL of a large value does not stall the
+ * executor. Two kinds of data are queued: values with many allocations, and the tables of flushed
+ * databases. Queued memory still counts as used. The queue is bounded, because it holds only memory
+ * that was already in use.
  *
  * <p>If a snapshot is still reading a deleted value, the value stays queued until the snapshot is
  * done with it. Deleting a value therefore never requires a copy.
@@ -23,8 +24,8 @@ public final class LazyFree {
   private static final int BUCKETS_PER_STEP = 8;
 
   /**
-   * A removed piece of a value that still has to be freed, such as a deleted consumer group of a
-   * Redis Stream. The rest of the value lives on.
+   * Data that was removed from a value and still has to be freed, while the value itself remains in
+   * use. An example is a deleted consumer group of a Redis Stream.
    */
   @FunctionalInterface
   public interface Remains {
@@ -132,7 +133,10 @@ public final class LazyFree {
     return pending;
   }
 
-  /** Memory of deleted values that only a snapshot still needs. */
+  /**
+   * Returns the size of the deleted values that cannot be freed yet, because a snapshot is still
+   * reading them.
+   */
   public long beingSavedBytes() {
     return beingSavedBytes;
   }

@@ -96,7 +96,10 @@ final class Recency {
     }
   }
 
-  /** The idle time in milliseconds; correct within one wraparound of the LRU clock. */
+  /**
+   * Returns the idle time in milliseconds. The LRU clock wraps around after about 194 days, so
+   * longer idle times are reported too low.
+   */
   long idleMillis(int access) {
     int now = lruNow();
     int seconds = now >= access ? now - access : now + (ACCESS_MAX - access);

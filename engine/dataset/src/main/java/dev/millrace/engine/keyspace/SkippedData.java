@@ -19,7 +19,10 @@ public final class SkippedData {
   /** The directive that allows skipping. */
   public static final String DIRECTIVE = "skip-unsupported-types";
 
-  /** A hint appended to errors that {@link #DIRECTIVE} would have avoided. */
+  /**
+   * Text appended to an error about an unsupported type. It tells the operator that {@link
+   * #DIRECTIVE} would skip the data.
+   */
   public static final String HINT = "a server skips it with " + DIRECTIVE + " yes";
 
   private static final Logger LOG = LoggerFactory.getLogger(SkippedData.class);
@@ -97,7 +100,10 @@ public final class SkippedData {
     return tallies.containsKey(new Category(Kind.KEYS, type));
   }
 
-  /** The counts as RDB aux fields, each with space-separated kind, type, count and examples. */
+  /**
+   * Returns the counts as RDB aux fields. Each value has the form "kind type count", followed by a
+   * few example keys.
+   */
   public Map<String, String> auxFields() {
     Map<String, String> fields = new LinkedHashMap<>();
     tallies.forEach((category, tally) ->

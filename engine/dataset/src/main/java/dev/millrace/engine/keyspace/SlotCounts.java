@@ -3,8 +3,8 @@ package dev.millrace.engine.keyspace;
 import dev.millrace.engine.memory.SlotHashing;
 
 /**
- * Key counts per hash slot. Totals per group of slots speed up finding the slot of the n-th key and
- * the next non-empty slot.
+ * Counts the keys in each hash slot. Also keeps a total for each group of 128 consecutive slots, so
+ * that a search for the n-th key or the next non-empty slot can skip whole groups.
  *
  * <p>Owned by: executor thread.
  */

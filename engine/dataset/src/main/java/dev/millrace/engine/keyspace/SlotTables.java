@@ -15,12 +15,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The tables of a database in cluster mode. Each hash slot has its own dict, created on first
- * insert and kept until a flush; the inherited main table stays empty. All slots share one expiry
- * table.
+ * insert and kept until a flush. The main table of the superclass stays empty. All slots share one
+ * expiry table.
  *
- * <p>With 16,384 dicts, the per-slot metadata must be small to stay in the CPU cache. A lookup
- * therefore reads only one long of metadata. Inserts and removals load the slot's full state (one
- * off-heap cache line) into a shared {@link Dict} flyweight.
+ * <p>Each dict's full state takes one off-heap cache line, and 16,384 of those would not stay in
+ * the CPU cache. A lookup therefore reads only one long per dict, which holds the table's address
+ * and size. Inserts and removals need the full state, and load it into a {@link Dict} object that
+ * all slots share.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,12 +39,18 @@ final class SlotTables extends EntryTables {
    */
   private final Dict dict;
 
-  /** An array of {@link Dict#store} states, one per slot; zeroed for a slot without a dict. */
+  /**
+   * The address of an off-heap array that holds the state of each hash slot's dict ({@link
+   * Dict#store}). The state is all zeros if the slot has no dict.
+   */
   private long states;
 
   private SlotCounts counts = new SlotCounts();
 
-  /** Each slot's {@link Dict#packed}; 0 if the slot has no dict or is being rehashed. */
+  /**
+   * The table address and size of each hash slot's dict, packed into one long ({@link
+   * Dict#packed}). The value is 0 if the dict does not exist or is being rehashed.
+   */
   private long[] packed = new long[SlotHashing.SLOTS];
 
   /** Slots whose dicts were growing or shrinking when they last changed. */
@@ -72,9 +79,9 @@ final class SlotTables extends EntryTables {
   }
 
   /**
-   * Creates empty tables. This class must stay unloaded outside cluster mode (see {@link
-   * EntryTables}). The return type is therefore the superclass; otherwise the JVM would load this
-   * class just to verify the caller's bytecode.
+   * Creates empty tables. The return type is deliberately the superclass. Otherwise the JVM would
+   * load this class to verify the caller's bytecode, even outside cluster mode. That would hinder
+   * inlining (see {@link EntryTables}).
    */
   static EntryTables create(EntryStore store, EntryKeys keys) {
     return new SlotTables(store, keys);
@@ -104,8 +111,8 @@ final class SlotTables extends EntryTables {
     if (table != 0) {
       return PackedTable.find(table, keys, keyAddress, keyLength, hash);
     }
-    // Search the stored state directly. Loading it would rebind the Dict object that all hash slots
-    // share, and the caller may be using that object to scan another slot.
+    // Search the dict without calling loadDict(). All hash slots share one Dict object, and the
+    // caller may be in the middle of scanning another slot with it.
     long state = stateOf(hash);
     return Dict.isStored(state) ? Dict.findStored(state, keys, keyAddress, keyLength, hash) : 0;
   }
@@ -151,7 +158,11 @@ final class SlotTables extends EntryTables {
     return loadDict(stateOf(hash));
   }
 
-  /** Stores the modified dict and adjusts the slot's key count by {@code more}. */
+  /**
+   * Saves the state of a hash slot's dict after a change.
+   *
+   * @param more the change in the slot's key count: 1, 0 or -1
+   */
   private void storeAfterChange(long hash, long bytesBefore, int more) {
     int slot = SlotHashing.slotOf(hash);
     storeDict(state(states, slot), bytesBefore);
@@ -282,8 +293,9 @@ final class SlotTables extends EntryTables {
   }
 
   /**
-   * Presizes each hash slot's dict as if the keys were spread evenly over all 16,384 slots. That is
-   * too small if this node has only some of the slots, but the real distribution is unknown.
+   * Presizes each hash slot's dict as if the keys were spread evenly over all 16,384 slots, because
+   * the real distribution is unknown. If this node serves only some of the slots, their dicts will
+   * still have to grow.
    */
   @Override
   void reserve(long all, long withExpiry) {

@@ -8,10 +8,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The innermost calls that led to an allocation or a free, outside the allocator itself. Equal call
- * paths share one object: a test makes millions of allocations from a handful of sites.
+ * A short stack trace of the code that allocated or freed a block, without the allocator's own
+ * frames. Equal traces share one object, because a test makes millions of allocations from a
+ * handful of places.
  *
- * @param text one line per call
+ * @param text one line per stack frame
  */
 record AllocationSite(String text) {
   /** Placeholder for a call site that was not recorded. */
@@ -22,8 +23,8 @@ record AllocationSite(String text) {
   private static final int SKIPPED_DEPTH = 6;
 
   /**
-   * The depth estimate is slightly larger than needed, so that the walker fetches all stack frames
-   * in a single batch. That halves the time of a walk.
+   * The second argument tells the walker how many stack frames to expect. It is slightly too large,
+   * so that all frames are fetched in a single batch, which is twice as fast.
    */
   private static final StackWalker WALKER =
       StackWalker.getInstance(Set.of(), DEPTH + SKIPPED_DEPTH);

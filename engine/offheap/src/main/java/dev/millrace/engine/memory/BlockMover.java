@@ -23,7 +23,7 @@ public final class BlockMover {
     this.chosen = chosen;
   }
 
-  /** Creates a mover that moves only the blocks of slabs that can be emptied. */
+  /** Creates a mover that moves a block only if doing so helps to empty a sparsely used slab. */
   public static BlockMover ofSparseSlabs(SlabAllocator memory) {
     return new BlockMover(memory, memory::worthMoving);
   }
@@ -42,8 +42,8 @@ public final class BlockMover {
   }
 
   /**
-   * Whether {@link #compact} would move the block. For callers that must read the block before the
-   * move to find the references to it.
+   * Whether {@link #compact} would move the block. Use this method with {@link #move} if the block
+   * must be read before it moves, to find out what points to it.
    */
   public boolean shouldMove(long block) {
     if (!LargeBlocks.isLarge(block) && chosen.test(block)) {

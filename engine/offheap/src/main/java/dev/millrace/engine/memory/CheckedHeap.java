@@ -61,7 +61,8 @@ final class CheckedHeap {
     long usable = usableBytesFor(bytes);
     long block = allocator.rawAllocate(rawBytesFor(bytes), use);
     if (LargeBlocks.isLarge(block)) {
-      // Cover the whole usable length, so that widen() can extend the bounds later.
+      // Track the block's whole usable length, because widen() may later allow access beyond the
+      // requested length.
       Shadow shadow = Shadow.single(this, block, usable);
       shadow.allocate(block, bytes, site());
       long base = block - LargeBlocks.HEADER_BYTES;
@@ -139,7 +140,10 @@ final class CheckedHeap {
     owner = null;
   }
 
-  /** Transfers the blocks to another allocator and resets the owner thread. */
+  /**
+   * Attaches this state to the allocator that has taken over the blocks. The next thread that
+   * allocates or frees becomes the owner.
+   */
   void belongTo(SlabAllocator newAllocator) {
     allocator = newAllocator;
     owner = null;

@@ -31,8 +31,8 @@ final class CheckedMemory {
   private CheckedMemory() {}
 
   /**
-   * Throws unless the range lies inside one live allocation, {@link Region} or range registered by
-   * {@link Memory#adopt}.
+   * Throws unless the range may be accessed. It must lie entirely within one live allocation, one
+   * open {@link Region}, or one external buffer registered by {@link Memory#adopt}.
    */
   static void require(long address, long bytes) {
     if (bytes == 0) {
@@ -46,8 +46,8 @@ final class CheckedMemory {
 
   /**
    * Whether the range is external memory that was registered by {@link Memory#adopt}. Such memory
-   * is valid even if an old {@link Shadow} still covers its address. That happens when a simulated
-   * crash unmaps memory and malloc then reuses the addresses.
+   * is valid even if the page table has a stale {@link Shadow} for its address. A stale entry
+   * remains when a simulated crash unmaps memory, and malloc may then reuse those addresses.
    */
   private static boolean isAdopted(long address, long bytes) {
     Map.Entry<Long, Shadow> adopted = ADOPTED.floorEntry(address);

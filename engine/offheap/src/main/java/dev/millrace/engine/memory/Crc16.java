@@ -38,8 +38,8 @@ final class Crc16 {
     if (length == 0) {
       return 0;
     }
-    // If the length is not a multiple of 8, process the surplus bytes first, padded with leading
-    // zeros to a full word. Leading zeros do not change this CRC.
+    // Process the first 1 to 8 bytes separately, so that the rest is a whole number of 8-byte
+    // words. They are padded with leading zeros, which do not change this CRC.
     long wholeWords = length - 1 & -Long.BYTES;
     long end = address + length;
     int crc = ofWord(beginning(address, length, (int) (length - wholeWords)));

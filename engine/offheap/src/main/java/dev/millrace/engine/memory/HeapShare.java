@@ -1,8 +1,9 @@
 package dev.millrace.engine.memory;
 
 /**
- * Limits data copied to the Java heap to 1/16 of the heap. The limit is low because objects built
- * from the data may be several times larger, and heap exhaustion terminates the server.
+ * Limits how much data one operation may copy to the Java heap. The limit is only 1/16 of the heap,
+ * because objects built from the data may be several times larger, and heap exhaustion terminates
+ * the server.
  *
  * <p>Thread-safe.
  */

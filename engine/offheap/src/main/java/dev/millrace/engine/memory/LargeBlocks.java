@@ -4,13 +4,13 @@ import static dev.millrace.engine.memory.Memory.rawLong;
 import static dev.millrace.engine.memory.Memory.rawPutLong;
 
 /**
- * Allocates the blocks that are too large for a slab. There may be too many blocks of up to 8 MiB
- * to give each its own mapping, so each gets a slot ("place") in {@link SharedRegions}. A larger
- * block gets its own mapping, which grows by mremap instead of copying. So does a hash table of at
- * least one huge page.
+ * Allocates the blocks that are too large for a slab. Blocks of up to 8 MiB share mappings, because
+ * Linux limits the number of mappings. Each such block gets a slot ("place") in {@link
+ * SharedRegions}. Larger blocks get a mapping of their own, as do hash tables of at least one huge
+ * page. Such a mapping grows by mremap, without copying.
  *
- * <p>Freed memory returns to the OS, except that each of the smaller slot sizes keeps one slot for
- * reuse. Each block has this header, shown with byte offsets:
+ * <p>Freed memory returns to the OS, except for a few small slots that are kept for reuse, one of
+ * each size. Each block has this header, shown with byte offsets:
  *
  * <pre>
  * slot (256 KiB-aligned) or mapping (2 MiB-aligned, with huge pages)
@@ -163,8 +163,11 @@ final class LargeBlocks {
   }
 
   /**
-   * Whether a block resized to {@code pageBytes} can stay where it is. {@code place} is the size of
-   * the block's slot, or 0 for a dedicated mapping.
+   * Whether a resized block can stay where it is.
+   *
+   * @param place the size of the block's slot in a shared region, or 0 if the block has its own
+   *     mapping
+   * @param pageBytes the block's new size, rounded up to whole pages
    */
   private static boolean suits(long place, long pageBytes) {
     return place == 0
@@ -177,7 +180,8 @@ final class LargeBlocks {
     try {
       base = shared.take(pageBytes, use);
     } catch (OutOfMemoryError e) {
-      // With strict overcommit, mapping a whole region can fail although the block alone fits.
+      // The kernel refused a new 64 MiB shared region, as it may under strict overcommit. The block
+      // alone may still fit, so give it a mapping of its own.
       return mapped(Pages.mapAligned(pageBytes, SlabHeap.SLAB_BYTES), pageBytes);
     }
     rawPutLong(base + PLACE, SharedRegions.placeBytesFor(pageBytes));

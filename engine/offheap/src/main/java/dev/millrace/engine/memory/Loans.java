@@ -7,11 +7,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the blocks that other threads read in place, and keeps each block from being freed or
- * unmapped until its {@link Loan} is returned (law L3).
+ * Tracks the blocks that are lent to other threads, which read them without making a copy. A lent
+ * block is not freed or unmapped until its {@link Loan} is returned (law L3).
  *
- * <p>Lookups scan all loans. With at most {@link #BLOCKS_MAX} loans, that is still cheaper than
- * copying a block.
+ * <p>Finding a block's loan takes a linear search. There are at most {@link #BLOCKS_MAX} loans, so
+ * the search is still cheaper than copying the block.
  *
  * <p>Owned by: the thread of its allocator; {@link #holderLeft} is thread-safe.
  */
@@ -22,8 +22,8 @@ final class Loans {
   private final Runnable unmap;
 
   /**
-   * The loans of blocks that have not been freed. A returned loan stays in this list, so that its
-   * object can be reused.
+   * The loans of blocks that are still allocated. Also holds returned loans, so that the {@link
+   * Loan} objects can be reused.
    */
   private final List<Loan> current = new ArrayList<>();
 
@@ -95,7 +95,10 @@ final class Loans {
     }
   }
 
-  /** Drops the reference of a borrower or the owner; the last one unmaps the memory. */
+  /**
+   * Called when a loan is returned or the allocator closes. Unmaps the remaining memory once the
+   * allocator is closed and all loans are returned.
+   */
   void holderLeft() {
     if (holders.decrementAndGet() == 0) {
       unmap.run();

@@ -33,13 +33,14 @@ public final class Memory {
   private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
   /**
-   * Ranges larger than this are filled through a MemorySegment slice. For smaller ranges,
-   * allocating the slice costs more than it saves.
+   * {@link #fill} uses a MemorySegment for ranges larger than this. For smaller ranges, allocating
+   * the MemorySegment would take more time than it saves.
    */
   private static final long SLICE_FILLED_BYTES = 64 * 1024;
 
   private static final long HASH_SEED = hashSeed();
-  // Odd constants with as many ones as zeros, in the manner of wyhash (Wang Yi, public domain).
+  // The mixing constants of hash(). They are odd and have roughly as many 1 bits as 0 bits, as in
+  // wyhash (Wang Yi, public domain).
   private static final long HASH_A = 0x9e3779b97f4a7c15L;
   private static final long HASH_B = 0xd6e8feb86659fd93L;
   private static final long HASH_C = 0xa0761d6478bd642fL;
@@ -121,8 +122,9 @@ public final class Memory {
   }
 
   /**
-   * Prefetches two cache lines of each block. The loop is tight enough for the CPU to overlap all
-   * loads. The result is the sum of the loaded values, and has no meaning.
+   * Prefetches the first two cache lines of each block by reading them. The loop does little else,
+   * so the CPU can run the reads in parallel. The result has no meaning, and only keeps the reads
+   * from being optimized away.
    */
   public static long loadAhead(long[] blocks, int count) {
     long mixture = 0;
@@ -223,7 +225,8 @@ public final class Memory {
           return false;
         }
       }
-      // The last word overlaps what was compared already; cheaper than a loop over single bytes.
+      // Compare the last 8 bytes at once, even if some were compared already. That is cheaper than
+      // comparing the remainder byte by byte.
       return rawLong(a + last) == rawLong(b + last);
     }
     if (bytes >= 4) {
@@ -338,9 +341,12 @@ public final class Memory {
   }
 
   /**
-   * A 64-bit hash with a random per-process seed, so that clients cannot craft colliding keys
-   * ({@code -Dmillrace.memory.hashSeed=} fixes the seed for reproducible runs). Folds 16 bytes per
-   * step with a full 64x64-bit multiplication, like wyhash and rapidhash. Never persisted or sent.
+   * Computes a 64-bit hash. Like wyhash and rapidhash, it mixes 16 bytes per step with a full
+   * 64x64-bit multiplication.
+   *
+   * <p>Each process uses a random seed, so that clients cannot craft colliding keys. The hashes are
+   * therefore never persisted or sent. For reproducible runs, set the seed with {@code
+   * -Dmillrace.memory.hashSeed=}.
    */
   public static long hash(long address, long bytes) {
     if (CHECKED) {

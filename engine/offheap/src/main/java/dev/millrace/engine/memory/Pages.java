@@ -14,7 +14,7 @@ public final class Pages {
   /** The page size of Linux on x86-64 and, by default, on aarch64. Lengths are rounded to it. */
   public static final long PAGE_BYTES = 4096;
 
-  /** Size and alignment of a transparent huge page on both architectures with 4 KiB pages. */
+  /** Size and alignment of a transparent huge page on x86-64, and on aarch64 with 4 KiB pages. */
   public static final long HUGE_PAGE_BYTES = 2L << 20;
 
   private static final int PROT_READ_WRITE = 1 | 2;

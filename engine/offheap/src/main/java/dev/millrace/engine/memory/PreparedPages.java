@@ -40,8 +40,8 @@ final class PreparedPages {
   private boolean used;
 
   /**
-   * A mapping that is being prefaulted. When prefaulting is done, {@code state} holds the mapping's
-   * address.
+   * A mapping that the background thread is prefaulting. When the thread is done, it stores the
+   * mapping's address in {@link #state}.
    */
   private static final class Mapping {
     private static final long UNDERWAY = 0;
@@ -55,10 +55,10 @@ final class PreparedPages {
     }
 
     /**
-     * Takes ownership of the mapping. An unfinished mapping is cancelled, and the background thread
-     * unmaps it.
+     * Takes ownership of the mapping if it is fully prefaulted. Otherwise cancels the prefaulting,
+     * and the background thread unmaps the memory.
      *
-     * @return the address, or 0 if mmap failed or the mapping is unfinished
+     * @return the address, or 0 if mmap failed or the prefaulting was cancelled
      */
     long takeOver() {
       long address = state.getAndSet(CANCELLED);

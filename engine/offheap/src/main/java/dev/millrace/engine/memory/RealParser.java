@@ -25,8 +25,9 @@ public final class RealParser {
   private static final int INFINITE = 0x7FF;
 
   /**
-   * The number of fraction bits used to compute the negative powers of five. The smallest, 5^{@link
-   * #POWER_MIN}, needs 795 bits for its leading zeros and 128 significant bits.
+   * The negative powers of five are computed as fixed-point numbers with this many fraction bits.
+   * The smallest power, 5^{@link #POWER_MIN}, needs 795 bits for its leading zeros, plus 128
+   * significant bits.
    */
   private static final int INVERSE_BITS = 1024;
 
@@ -53,8 +54,9 @@ public final class RealParser {
     BigInteger inverse = BigInteger.ONE.shiftLeft(INVERSE_BITS);
     for (int q = -1; q >= POWER_MIN; q--) {
       inverse = inverse.divide(five);
-      // Round 5^q up for q >= -27. In that range, the parsed digits times 5^q can be an exact
-      // binary number, and a rounded-down table entry would give a result just below it.
+      // Round the table entry up for q >= -27. With such exponents, a decimal number can have an
+      // exact binary value, as 5e-1 does. An entry that was rounded down would give a result just
+      // below that value.
       put(table, q, inverse, q >= -27 ? 1 : 0);
     }
     return table;
@@ -240,8 +242,8 @@ public final class RealParser {
       }
       mantissa >>>= 1 - exponent;
       mantissa += mantissa & 1;
-      // The number is subnormal. If rounding has raised it to the smallest normal number, the carry
-      // lands in the exponent field, so that case needs no special handling.
+      // The number is subnormal, so its exponent field is 0. Rounding may have carried a 1 into
+      // that field. The result is then the smallest normal number, which is correct.
       return Double.longBitsToDouble(mantissa >>> 1);
     }
     if (Long.compareUnsigned(low, 1) <= 0
@@ -265,8 +267,8 @@ public final class RealParser {
   }
 
   /**
-   * Parses the hex digits after "0x". Returns false if there are none; only the leading "0" then
-   * counts as the number.
+   * Parses a hexadecimal number. Returns false if no digit follows the "0x", in which case the
+   * caller parses just the "0".
    */
   private boolean hexadecimal(long address, int from, int length) {
     int at = from + 2;

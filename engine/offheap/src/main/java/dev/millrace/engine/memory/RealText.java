@@ -6,11 +6,11 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Formats doubles into off-heap memory like C's {@code printf("%.17g")}, which round-trips exactly.
- * Stateless and thread-safe.
+ * Formats doubles into off-heap memory like C's {@code printf("%.17g")}. The text parses back to
+ * the same double. Stateless and thread-safe.
  *
- * <p>Integers below 1e17 and values between 1e-5 and 1e17 need no allocation: the digits come from
- * one exact 128-bit product, rounded half to even.
+ * <p>Formatting does not allocate for zero, or for magnitudes from 1e-5 up to 1e17. In that range,
+ * the digits are computed exactly with 128-bit integers, and rounded half to even.
  */
 public final class RealText {
   /** The longest text: a minus, 17 digits, a point, e, a sign and three digits. */
@@ -67,8 +67,8 @@ public final class RealText {
 
   /**
    * Formats a value with a fixed number of decimals, rounded half to even, like {@code
-   * printf("%.4f")}. The absolute value times 10^decimals must fit in a long: it must be below
-   * 2^63, or below 2^64 when read as unsigned.
+   * printf("%.4f")}. The absolute value must be below 2^63. Multiplied by 10^decimals, it must be
+   * below 2^64.
    *
    * @param decimals up to 19
    * @param trimmed whether to omit trailing zeros and a trailing point
@@ -122,8 +122,9 @@ public final class RealText {
   }
 
   /**
-   * Formats a fractional value in [1e-5, 1e17) with exact integer arithmetic. The value is m / 2^k
-   * with m below 2^53 and k below 70; it is scaled by a power of ten and rounded to 17 digits.
+   * Formats a non-integer value in [1e-5, 1e17) with exact integer arithmetic. Such a value equals
+   * m / 2^k, with m below 2^53 and k below 70. To get 17 digits, this method multiplies m by a
+   * power of ten, divides by 2^k and rounds.
    */
   private static long exact(double size, long to) {
     long bits = Double.doubleToRawLongBits(size);
@@ -152,9 +153,9 @@ public final class RealText {
   }
 
   /**
-   * Returns the decimal exponent, for example -2 for 0.05. Literals such as 1e-2 are not exact as
-   * doubles. The comparisons are still correct, because each literal is the first double above its
-   * power of ten.
+   * Returns the decimal exponent, for example -2 for 0.05. A literal such as 1e-2 is slightly
+   * larger than the true power of ten. The comparisons are still correct, because no double lies
+   * between the two.
    */
   private static int exponent(double size) {
     if (size >= 1) {
@@ -193,8 +194,10 @@ public final class RealText {
   }
 
   /**
-   * Writes a number in printf's %g layout. {@code digits} has no trailing zeros, and its first
-   * digit has the weight 10^exponent.
+   * Writes a number in printf's %g layout. For example, digits 125 with exponent 1 give 12.5.
+   *
+   * @param digits the significant digits, without trailing zeros
+   * @param exponent the exponent in scientific notation
    */
   private static long layOut(long digits, int count, int exponent, long to) {
     if (exponent < -4 || exponent >= DIGITS) {

@@ -13,9 +13,9 @@ public final class Region implements AutoCloseable {
   private static final int LINE_BYTES = 64;
 
   /**
-   * The number of start offsets that {@link #staggered} cycles through. It is prime, so that every
-   * second or every third region also cycles through all offsets. That matters when regions are
-   * created in pairs or triples.
+   * The number of start offsets that {@link #staggered} cycles through. The number is prime,
+   * because callers may create regions in pairs or triples. With an even number, the first regions
+   * of all pairs would share only half of the offsets.
    */
   private static final int OFFSETS = 53;
 
@@ -46,9 +46,9 @@ public final class Region implements AutoCloseable {
   }
 
   /**
-   * Creates a region that starts some way into its first page, at an offset that changes from call
-   * to call. Use this for many buffers of which mostly the first bytes are used. If all were
-   * page-aligned, those bytes would compete for the same CPU cache sets.
+   * Creates a region that starts at a varying offset within its first page. Use this when there are
+   * many buffers and most accesses go to their first bytes. If the buffers were all page-aligned,
+   * those bytes would compete for the same CPU cache sets.
    */
   public static Region staggered(long bytes) {
     return new Region(bytes, LINE_BYTES * Math.floorMod(STAGGERED.getAndIncrement(), OFFSETS));

@@ -5,11 +5,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Allocation metadata that {@link Memory#CHECKED} mode keeps for a range of pages: a slab, a single
- * block or a {@link Region}. The metadata remains after the memory is freed, to diagnose use after
- * free, until the pages are reused.
+ * block or a {@link Region}. The metadata of freed memory is kept until the pages are reused, so
+ * that a use after free can be diagnosed.
  *
- * <p>Owned by: the thread that allocates and frees. Other threads call {@link #holds}, and see at
- * least the state from when the address was published to them.
+ * <p>Owned by: the thread that allocates and frees. Another thread may call {@link #holds} for an
+ * address that it was given. It sees all changes made before it received the address, but may miss
+ * later ones.
  */
 final class Shadow {
   private static final byte NEVER = 0;

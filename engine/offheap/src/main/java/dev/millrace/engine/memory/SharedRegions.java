@@ -111,10 +111,10 @@ final class SharedRegions {
   }
 
   /**
-   * Frees a slot.
+   * Frees a slot. Its pages return to the OS, unless the slot is cached for reuse.
    *
-   * @param touchedBytes the used prefix, in whole pages; returned to the OS unless the slot is
-   *     cached
+   * @param touchedBytes how many bytes at the start of the slot were used, rounded up to whole
+   *     pages
    */
   void giveBack(long place, long touchedBytes) {
     int kind = rawInt((place & -REGION_BYTES) + KIND);

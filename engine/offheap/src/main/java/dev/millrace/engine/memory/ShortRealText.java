@@ -17,7 +17,8 @@ public final class ShortRealText {
   private static final double WHOLE_MAX = 0x1p62;
   private static final double LOG10_OF_2 = 0.30102999566398114;
 
-  // Lookup table of every eighth power of ten, as a 64-bit significand and a binary exponent.
+  // A lookup table of the powers 10^-348, 10^-340 and so on. Each is stored as a 64-bit significand
+  // and a binary exponent.
   private static final int FIRST_POWER = -348;
   private static final int POWER_STEP = 8;
   private static final int POWER_COUNT = 87;
@@ -67,7 +68,11 @@ public final class ShortRealText {
     return (int) (scaled(Double.doubleToRawLongBits(size), at) - to);
   }
 
-  /** Scales the number and the bounds of its rounding interval by a power of ten. */
+  /**
+   * Formats a positive double with Grisu2. First finds its rounding interval: the range of numbers
+   * that parse to this double. Then scales the interval by a power of ten, so that {@link #digits}
+   * can work with 64-bit integers.
+   */
   private static long scaled(long bits, long to) {
     int biased = (int) (bits >>> 52);
     long significand = (bits & (HIDDEN_BIT - 1)) | (biased == 0 ? 0 : HIDDEN_BIT);
@@ -101,9 +106,9 @@ public final class ShortRealText {
   }
 
   /**
-   * Generates the decimal digits. Every number in the double's rounding interval parses back to
-   * that double. This method takes leading digits from the interval's upper bound until they form a
-   * number inside the interval.
+   * Generates the decimal digits. The result may be any number in the double's rounding interval,
+   * because all of those parse back to the same double. To find a short one, this method truncates
+   * the interval's upper bound to the fewest digits that still lie inside the interval.
    *
    * @param toValue the distance from the upper bound to the value
    * @param point the number of fraction bits
@@ -135,8 +140,8 @@ public final class ShortRealText {
   }
 
   /**
-   * Decrements the last digit as long as the result gets closer to the exact value and stays inside
-   * the rounding interval.
+   * Decrements the last digit while that brings the number closer to the double's exact value.
+   * Stops before the number would parse to a different double.
    */
   private static long nearest(long digits, long rest, long unit, long toValue, long width) {
     while (Long.compareUnsigned(rest, toValue) < 0

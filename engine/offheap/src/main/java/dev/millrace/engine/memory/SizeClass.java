@@ -1,8 +1,9 @@
 package dev.millrace.engine.memory;
 
 /**
- * The block sizes of slabs: every multiple of 8 up to 256, then eight sizes per doubling up to 32
- * KiB, so that a block above 256 bytes wastes at most 1/8. Classes are numbered from 1.
+ * The block sizes that slabs offer. Up to 256 bytes, every multiple of 8 is a size class. From
+ * there to 32 KiB, each doubling is divided into eight steps: 288, 320, ..., 512, 576 and so on.
+ * Rounding up to such a size wastes at most 1/8. Classes are numbered from 1.
  */
 final class SizeClass {
   /** The largest block size served from a slab. Larger allocations get their own pages. */

@@ -5,17 +5,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An off-heap allocator with size classes and exact accounting. Blocks are 8-byte aligned; outside
- * the checked mode, a block whose length is a multiple of 64 is cache-line aligned. Memory is
- * uninitialized unless it comes from {@link #allocateZeroed}.
+ * An off-heap allocator with size classes and exact accounting. Blocks are 8-byte aligned. A block
+ * whose length is a multiple of 64 is also cache-line aligned, except in {@link Memory#CHECKED}
+ * mode. Memory is uninitialized unless it comes from {@link #allocateZeroed}.
  *
- * <p>Blocks up to 32 KiB come from slabs: every multiple of 8 bytes up to 256, then with at most
- * 1/8 waste. Empty slabs return to the OS. Larger blocks use whole pages, which return to the OS
- * when freed; only blocks above 8 MiB get their own mapping.
+ * <p>Blocks up to 32 KiB come from slabs. Lengths up to 256 bytes are rounded up to a multiple of
+ * 8, and larger ones by at most 1/8. Empty slabs return to the OS. Blocks above 32 KiB use whole
+ * pages, which return to the OS when freed. Only blocks above 8 MiB get their own mapping.
  *
- * <p>The checked mode also tracks each block's exact length, allocation site and liveness, adds
- * guard bytes, and fills freed blocks with 0xDD and quarantines them. The accounting is the same in
- * both modes.
+ * <p>The checked mode detects memory errors. It records each block's exact length, where it was
+ * allocated and whether it was freed. It also puts guard bytes after each block, fills freed blocks
+ * with 0xDD and delays their reuse. The reported memory usage is the same in both modes.
  *
  * <p>Owned by: the first thread that allocates, until {@link #handOver()}. The checked mode
  * enforces this.
@@ -73,8 +73,8 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Allocates a zero-filled block. A large block's fresh pages are already zero and are not
-   * written.
+   * Allocates a zero-filled block. If a large block gets fresh pages from the OS, they are already
+   * zero, so this method does not touch them.
    */
   public long allocateZeroed(long bytes) {
     return zeroed(allocate(bytes, BlockUse.ZEROS), bytes);
@@ -243,8 +243,9 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Sets the soft limit on {@link #usedBytes()} that {@link #hasRoomFor} checks. Allocations beyond
-   * the limit still succeed, but other memory would then have to be freed.
+   * Sets the soft limit on {@link #usedBytes()} that {@link #hasRoomFor} checks. The allocator does
+   * not enforce the limit. Its owner is expected to free memory above the limit, for example by
+   * evicting keys.
    */
   public void room(long bytes) {
     roomBytes = bytes;
@@ -265,7 +266,10 @@ public final class SlabAllocator implements AutoCloseable {
     return slabs.reservedBytes() + large.reservedBytes();
   }
 
-  /** Releases cached empty slabs and regions, and prefaulted tables. */
+  /**
+   * Returns cached memory to the OS: empty slabs, empty regions, and pages that were prefaulted for
+   * hash tables but never used.
+   */
   public void trim() {
     if (Memory.CHECKED) {
       checkedHeap().releaseQuarantine();

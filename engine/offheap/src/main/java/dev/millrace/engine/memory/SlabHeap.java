@@ -56,7 +56,8 @@ final class SlabHeap {
   private static final int LIST = 40;
 
   /**
-   * Added to a size class to index its list of draining slabs, which defragmentation is emptying.
+   * The index in {@link #withRoom} at which the lists of draining slabs begin, one list per size
+   * class. A slab is draining while defragmentation empties it.
    */
   private static final int DRAINING = SizeClass.COUNT;
 
@@ -142,7 +143,10 @@ final class SlabHeap {
     return rawInt(headerOf(block) + SIZE_CLASS);
   }
 
-  /** Bytes of the slabs that would be empty if the blocks of each class were packed tightly. */
+  /**
+   * Returns how many bytes would be freed if the blocks of each size class were packed into as few
+   * slabs as possible.
+   */
   long reclaimableBytes() {
     long reclaimable = 0;
     for (int sizeClass = 1; sizeClass < SizeClass.COUNT; sizeClass++) {
@@ -155,12 +159,12 @@ final class SlabHeap {
   }
 
   /**
-   * Whether defragmentation should move this block. It should if the block's slab is marked to be
-   * emptied ("draining") and another slab has space.
+   * Whether defragmentation should move this block. The result is true if the block's slab was
+   * chosen to be emptied ("draining") and another slab has space.
    *
-   * <p>This method also does the marking. It marks a sparsely used slab only if the remaining slabs
-   * can hold all blocks of the size class. One pass can therefore empty every marked slab, and no
-   * block is moved in vain.
+   * <p>As a side effect, this method may choose the block's slab. It does so only if the slab is
+   * sparsely used, and the slabs that are not draining can hold all blocks of the size class. One
+   * pass can therefore empty every chosen slab, and no block is moved in vain.
    */
   boolean worthMoving(long block) {
     long header = headerOf(block);
@@ -301,7 +305,7 @@ final class SlabHeap {
     if (chunk == 0) {
       chunk = prepared.take(CHUNK_BYTES);
       if (allChunks != 0) {
-        // Prefault the next chunk, but only once the heap needs more than one chunk.
+        // The heap has outgrown its first chunk, so prefault the next chunk in the background.
         prepared.prepare(CHUNK_BYTES);
       }
       rawPutInt(chunk + CHUNK_FREE, ALL_FREE);
@@ -324,9 +328,10 @@ final class SlabHeap {
   }
 
   /**
-   * Disables or enables huge pages for a chunk. They are disabled when a slab returns its memory to
-   * the OS, and enabled when all slabs are in use again. Otherwise the kernel's khugepaged thread
-   * would rebuild the huge page, and the empty slabs would occupy physical memory again.
+   * Disables or enables huge pages for a chunk. Huge pages must be disabled when a slab returns its
+   * memory to the OS. Otherwise the kernel's khugepaged thread would rebuild the huge page, and the
+   * empty slab would occupy physical memory again. They are enabled again once all slabs of the
+   * chunk are in use.
    */
   private static void useSmallPages(long chunk, boolean small) {
     if (small == (rawInt(chunk + CHUNK_SMALL_PAGES) != 0)) {

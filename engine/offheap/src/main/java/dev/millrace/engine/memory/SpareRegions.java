@@ -13,7 +13,7 @@ import java.util.ArrayDeque;
 public final class SpareRegions implements AutoCloseable {
   private static final long BYTES_MAX = 16L << 20;
 
-  /** Maximum ratio of a reused region's size to the requested size. */
+  /** A cached region is reused only if it is at most this many times as large as requested. */
   private static final int LENGTHS = 4;
 
   private final ArrayDeque<Region> kept = new ArrayDeque<>();

@@ -1,7 +1,7 @@
 /**
- * Off-heap memory: raw access by absolute address, pages from the system, the slab allocator with
- * its size classes, and the checked mode that catches out-of-bounds access, use after free, double
- * free and leaks, naming the allocation site.
+ * Off-heap memory: access by absolute address, page mapping and the slab allocator. An optional
+ * checked mode detects out-of-bounds access, use after free, double free and leaks, and reports
+ * where the memory was allocated.
  */
 @NullMarked
 package dev.millrace.engine.memory;

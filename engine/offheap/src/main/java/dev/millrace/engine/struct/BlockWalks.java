@@ -7,11 +7,11 @@ import java.util.Map;
 
 /**
  * Takes incremental snapshots ({@link Walk}s) of large blocks that commands overwrite in place:
- * strings and the bit arrays of Bloom filters. Each page is emitted once, either when the walk
- * reaches the page or just before the page is overwritten.
+ * strings and the bit arrays of Bloom filters. A snapshot passes each page to a visitor once,
+ * either when it reaches the page or just before the page is overwritten.
  *
- * <p>A block is identified by its address. The block must therefore be too large for
- * defragmentation to move, and must not be freed before its walk ends.
+ * <p>A snapshot identifies its block by address. It therefore works only for blocks so large that
+ * defragmentation never moves them. The caller must not free a block before its snapshot ends.
  *
  * <p>Owned by: executor thread.
  */
@@ -31,8 +31,8 @@ public final class BlockWalks {
   private final Map<Long, BlockWalk> open = new HashMap<>();
 
   /**
-   * Whether a block of this length is large enough for {@link #start}: defragmentation must never
-   * move it.
+   * Whether {@link #start} accepts a block of this length. It accepts only blocks so large that
+   * defragmentation never moves them.
    */
   public static boolean canWalk(long bytes) {
     return SlabAllocator.isImmovable(bytes);

@@ -16,10 +16,12 @@ import dev.millrace.engine.memory.SlabAllocator;
  *   chained = 1: slot 7 is the address of a child bucket instead
  * </pre>
  *
- * The version tells whether the running snapshot has already emitted the chain, and is used only in
- * the first bucket. Every bucket of a chain is full except the last. A child bucket holds at least
- * two entries, because a single entry could take the place of the link in its parent. Removals
- * during a scan may leave holes, which the scan closes afterwards.
+ * When a snapshot has saved a chain's entries, it writes its version number into the chain's first
+ * bucket. Child buckets do not use the version field.
+ *
+ * <p>Every bucket of a chain is full except the last. A child bucket holds at least two entries,
+ * because a single entry would fit in slot 7 of the parent. Removals during a scan may leave holes,
+ * which the scan closes afterwards.
  */
 final class Bucket {
   static final int BYTES = 64;
@@ -72,7 +74,10 @@ final class Bucket {
     return entry;
   }
 
-  /** Checks all slots without branching, because the matching slot is unpredictable. */
+  /**
+   * Returns an entry of this one bucket that has the fingerprint, or 0. Avoids branches, because
+   * the CPU cannot predict which slot matches.
+   */
   private static long likelyIn(long bucket, long fingerprint) {
     long unlessChild = Memory.getInt(bucket + CHAINED) - 1L;
     long least = rank(slot(bucket, SLOTS) & unlessChild, fingerprint);
@@ -84,10 +89,12 @@ final class Bucket {
   }
 
   /**
-   * Maps a slot to a number that is smallest if the slot's fingerprint matches, so that the caller
-   * can find a match by taking the minimum. The XOR zeroes the top bits of a matching slot. Adding
-   * {@code Long.MAX_VALUE} makes a signed comparison act like an unsigned one, except that 0 (an
-   * empty slot) becomes the largest value.
+   * Maps a slot to a number, such that a slot with the wanted fingerprint gets a smaller number
+   * than any other slot. The caller can then find a match by taking the minimum.
+   *
+   * <p>The XOR clears the top 16 bits of a matching slot, which makes it small as an unsigned
+   * number. Adding {@code Long.MAX_VALUE} converts unsigned order to signed order. The one
+   * exception is 0, which becomes the largest number, so that an empty slot never matches.
    */
   private static long rank(long slot, long fingerprint) {
     return (slot ^ fingerprint) + Long.MAX_VALUE;

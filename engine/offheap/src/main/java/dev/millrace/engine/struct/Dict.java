@@ -40,8 +40,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   private int version;
 
   /**
-   * The registry in which {@link #load} finds the running snapshot of a dict saved by {@link
-   * #store}. Only objects created by {@link #unbound} have one.
+   * The running snapshots of off-heap dicts. {@link #load} looks up the loaded dict's snapshot in
+   * this registry. Null unless this object was created by {@link #unbound}.
    */
   private final @Nullable DictWalks walks;
 
@@ -65,10 +65,12 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Creates a flyweight without a table. {@link #load} binds the flyweight to any dict saved
-   * off-heap by {@link #store}, so that small sets need no Java object each.
+   * Creates a flyweight: an object that has no table of its own. Call {@link #load} to point it at
+   * any dict that {@link #store} has saved off-heap. Many small dicts can thus share one Java
+   * object.
    *
-   * @param walks the registry of running snapshots, shared by all flyweights for these dicts
+   * @param walks the registry of running snapshots; all flyweights that load the same dicts must
+   *     share it
    */
   public static Dict unbound(SlabAllocator memory, Keys keys, DictWalks walks) {
     return new Dict(memory, keys, walks);
@@ -389,11 +391,12 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Starts a point-in-time snapshot. Every current entry is emitted exactly once: by {@link
-   * Walk#advance}, or before {@link #insert}, {@link #remove}, {@link #replace} or {@link
-   * #aboutToChange} touches its bucket. The visitor must not use the dict.
+   * Starts a point-in-time snapshot, which passes every current entry to the visitor exactly once.
+   * Normally {@link Walk#advance} does that. An entry is passed earlier if {@link #insert}, {@link
+   * #remove}, {@link #replace} or {@link #aboutToChange} is about to touch its bucket. The visitor
+   * must not use the dict.
    *
-   * @throws IllegalStateException if a walk is already active
+   * @throws IllegalStateException if a snapshot is already running
    */
   public Walk startWalk(EntryVisitor emit) {
     if (walk != null) {
@@ -428,8 +431,9 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Swaps contents with another dict; their allocators must be swapped too. Neither dict may be in
-   * a snapshot or scan, and {@link #startWalk} must never have been called on {@code other}.
+   * Swaps contents with another dict. The caller must also swap the contents of their allocators.
+   * No snapshot or scan may be running on either dict, and the other dict must never have had a
+   * snapshot ({@link #startWalk}).
    */
   public void exchange(Dict other) {
     if (visits > 0 || other.visits > 0 || walk != null || other.walk != null || other.version > 0) {
@@ -455,9 +459,10 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Saves this dict's state to an off-heap block of {@link #STATE_BYTES}. {@link #load} restores
-   * the state into any flyweight with the same allocator, {@link Keys} and {@link DictWalks}. Only
-   * an {@link #unbound} dict can be stored during a snapshot walk. The block's layout:
+   * Saves this dict's state to an off-heap block of {@link #STATE_BYTES}. Any {@link #unbound}
+   * object with the same allocator, {@link Keys} and {@link DictWalks} can later {@link #load} that
+   * state. While a snapshot is running, this method works only on an unbound object. The block has
+   * this layout, with each field preceded by its byte offset:
    *
    * <pre>
    * 0 long table   8 long next table or 0   16 long moved   24 long size   32 long child buckets

@@ -6,15 +6,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Incrementally frees the tables removed by {@link Dict#detach()}. A running snapshot ({@link
- * DictWalk}) continues on these tables, and receives each pending entry before the entry is freed.
+ * DictWalk}) continues to read these tables. If it has not reached an entry yet, it receives the
+ * entry just before the entry is freed.
  *
  * <p>Owned by: executor thread.
  */
 public final class DictClear extends DictSource {
   /**
-   * Marks a dict's state block as partly freed. {@link #suspend} writes this value into the field
-   * for the child bucket count. It also reuses the size field, for the index of the bucket at which
-   * freeing resumes in the next table.
+   * Marks a dict's state block as partly freed. {@link #suspend} overwrites the child bucket count
+   * with this value. The size field then holds {@link #indexOfNext}, the bucket at which freeing
+   * resumes in the dict's second table.
    */
   private static final long SUSPENDED = -1;
 
@@ -43,8 +44,8 @@ public final class DictClear extends DictSource {
   }
 
   /**
-   * Starts freeing an unreachable dict saved by {@link Dict#store}, or resumes after {@link
-   * #suspend}. Takes over any running snapshot of the dict.
+   * Starts freeing a deleted dict that was saved by {@link Dict#store}. If {@link #suspend} has
+   * recorded earlier progress, continues from there. A running snapshot of the dict stays valid.
    */
   public static DictClear resume(SlabAllocator memory, long state, DictWalks walks) {
     DictTable current = new DictTable();
@@ -58,8 +59,8 @@ public final class DictClear extends DictSource {
   }
 
   /**
-   * Saves the progress in the dict's state block for {@link #resume}. Do not call after {@link
-   * #freeStep} has returned false.
+   * Records in the dict's state block how much has been freed, so that {@link #resume} can continue
+   * from there. Do not call after {@link #freeStep} has returned false.
    */
   public void suspend(long state) {
     Memory.putLong(state + 16, indexOfCurrent);

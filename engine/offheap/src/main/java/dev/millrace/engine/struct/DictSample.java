@@ -5,8 +5,8 @@ import java.util.random.RandomGenerator;
 /** Draws entries at random from the tables of a dict. */
 final class DictSample {
   /**
-   * Sampling is exactly uniform for chains of up to this many entries. At maximum load, fewer than
-   * 1 % of chains are longer.
+   * All entries are equally likely to be drawn, as long as no bucket chain has more entries than
+   * this. Even at maximum load, fewer than 1 % of chains do.
    */
   private static final int FAIR = 12;
 
@@ -20,7 +20,8 @@ final class DictSample {
     for (int tries = 0; tries < TRIES; tries++) {
       long head = headAt(tables, random.nextLong(buckets));
       int count = Bucket.count(head);
-      // Rejection sampling: accept a bucket in proportion to its size, for a uniform result.
+      // Pick a random position in the chain, and start over if there is no entry at that position.
+      // This rejection sampling avoids favouring the entries of short chains.
       int draw = random.nextInt(Math.max(FAIR, count));
       if (draw < count) {
         return Bucket.entryAt(head, draw);
@@ -66,8 +67,8 @@ final class DictSample {
   }
 
   /**
-   * Returns the bucket at an index that spans both tables: first the current table's remaining
-   * buckets, then the rehash target's buckets.
+   * Returns a bucket by index, treating both tables of a rehash as one array. The old table's
+   * remaining buckets come first, followed by the new table's buckets.
    */
   private static long headAt(DictSource tables, long place) {
     long inCurrent = tables.current().buckets() - tables.firstOfCurrent();

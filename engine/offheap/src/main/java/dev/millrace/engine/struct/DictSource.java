@@ -1,8 +1,8 @@
 package dev.millrace.engine.struct;
 
 /**
- * Gives snapshots and random sampling access to the tables of a live {@link Dict}, or of a dict
- * that is being freed.
+ * A view of a dict's tables, used by snapshots and by random sampling. The tables belong to a live
+ * {@link Dict}, or to a dict that is being freed.
  */
 abstract class DictSource {
   abstract DictTable current();

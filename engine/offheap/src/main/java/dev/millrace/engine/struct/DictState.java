@@ -25,10 +25,11 @@ final class DictState {
   }
 
   /**
-   * Loads the tables from a state block.
+   * Points two reusable objects at the tables of a stored dict.
    *
-   * @param second receives the next table during a rehash
-   * @return the next table, or {@code current} if there is none
+   * @param current is set to the dict's current table
+   * @param second is set to the rehash target, if a rehash is in progress
+   * @return the rehash target, or the current table if there is none
    */
   static DictTable tables(long state, DictTable current, DictTable second) {
     current.set(Memory.getLong(state), log2(state));

@@ -92,8 +92,8 @@ final class DictTable {
   void passed(SlabAllocator memory, long index) {
     long end = (index + 1) << Bucket.SHIFT;
     if ((end & (DISCARD_BYTES - 1)) == 0) {
-      // Release exactly one huge page. A 64-byte allocator header precedes the table, so page
-      // boundaries are 64 bytes before the multiples of 2 MiB within the table.
+      // Release exactly one huge page. The table starts 64 bytes into its first page, after the
+      // allocator's header. So subtract 64 from the table offsets to reach the page boundaries.
       long from = Math.max(0, end - DISCARD_BYTES - Bucket.BYTES);
       memory.discard(base, from, end - Bucket.BYTES - from);
     }

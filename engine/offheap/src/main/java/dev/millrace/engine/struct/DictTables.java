@@ -5,8 +5,9 @@ import dev.millrace.engine.memory.SlotHashing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two tables of a {@link Dict} and incremental rehashing between them. Buckets move to the next
- * table in index order, so the hash alone determines where an entry is.
+ * Holds the two tables of a {@link Dict}, and rehashes incrementally from the current table to the
+ * next. Buckets move in index order. A lookup therefore searches only one table: the next table if
+ * the key's bucket index is below {@link #moved}, otherwise the current one.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,20 +19,23 @@ abstract class DictTables extends DictSource {
   static final int GROW_LOAD = 6;
 
   /**
-   * Determines when to start prefaulting the next larger table: once the entry count is within 1/16
-   * of the growth threshold. The value is the right shift that divides by 16.
+   * Prefaulting of the next larger table starts when the entry count is within 1/16 of the growth
+   * threshold. This constant is log2(16).
    */
   static final int PREPARED_SHARE = 4;
 
   /** After shrinking there are at most this many entries per bucket. */
   private static final int SHRUNK_LOAD = 3;
 
-  /** Log2 of the maximum shrink factor per rehash, which bounds the new chain lengths. */
+  /**
+   * One rehash shrinks the table by at most a factor of 2^4, so that the new bucket chains cannot
+   * get too long.
+   */
   private static final int MAX_SHRINK_LOG2 = 4;
 
   /**
-   * Log2 of the maximum bucket count. Index and fingerprint then use only the low 48 hash bits,
-   * leaving the rest for other uses such as {@link SlotHashing}.
+   * A table has at most 2^39 buckets. With this limit, a dict uses only the low 48 bits of a hash.
+   * The high bits are free for other uses, such as {@link SlotHashing}.
    */
   private static final int MAX_LOG2 = 39;
 
@@ -101,17 +105,21 @@ abstract class DictTables extends DictSource {
     }
   }
 
-  /** Reverse-binary increment of the cursor bits under the mask. */
+  /**
+   * Advances a scan cursor as Redis does: reverses the bits of the bucket index, adds 1, and
+   * reverses them again.
+   */
   private static long nextCursor(long cursor, long mask) {
     return Long.reverse(Long.reverse(cursor | ~mask) + 1);
   }
 
   /**
-   * Grows the table when it is nearly full. If allocating the new table would cause evictions,
-   * growth is postponed until the entry count is 50 % over the growth threshold.
+   * Called when the entry count is near or above the growth threshold. The table normally grows at
+   * the threshold, but two things can delay that.
    *
-   * <p>A large table is first prefaulted in the background. Meanwhile the entry count may exceed
-   * the threshold by up to 1/8.
+   * <p>If allocating the new table would cause evictions, growth waits until the count is 50 % over
+   * the threshold. If the new table is large, growth waits until it has been prefaulted in the
+   * background, or until the count is 1/8 over the threshold.
    */
   final void growSoon() {
     int log2 = Math.min(current.log2 + 1, MAX_LOG2);
@@ -153,7 +161,8 @@ abstract class DictTables extends DictSource {
     try {
       startRehash(log2);
     } catch (OutOfMemoryError e) {
-      // A removal must not fail for lack of memory. Retry when the size has halved.
+      // There is no memory for the smaller table. Keep the current one, because the removal that
+      // triggered the shrink must not fail. Retry when the entry count has halved.
       shrinkBelow = size >>> 1;
     }
   }
@@ -202,9 +211,9 @@ abstract class DictTables extends DictSource {
     if (walk != null) {
       walk.before(head);
     }
-    // Avoid hashing the keys again if possible. An entry's bucket index and fingerprint are both
-    // parts of its hash. Together they have all the bits that the new table needs, unless that
-    // table takes its fingerprints from higher bits.
+    // Avoid hashing the keys again if possible. The low bits of an entry's hash can be rebuilt from
+    // its bucket index and fingerprint. Those bits are enough, unless the new table takes its
+    // fingerprints from higher bits.
     boolean known = next.fingerprintShift <= current.fingerprintShift;
     long bucket = head;
     while (true) {

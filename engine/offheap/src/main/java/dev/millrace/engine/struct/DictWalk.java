@@ -3,14 +3,16 @@ package dev.millrace.engine.struct;
 import java.util.function.Consumer;
 
 /**
- * An incremental point-in-time snapshot of a dict that continues to be modified.
+ * An incremental point-in-time snapshot of a dict that continues to be modified. The snapshot emits
+ * each entry once, by passing it to a visitor.
  *
- * <p>Each walk has a version number, with which it stamps every bucket that it has emitted. An
- * unstamped bucket contains only entries that still have to be emitted. A stamped bucket has
- * nothing left to emit. {@link #before} must be called before any change to a bucket.
+ * <p>Each snapshot has a version number. After emitting a bucket's entries, it stamps the bucket
+ * with that number, and skips the bucket from then on. The dict must call {@link #before} ahead of
+ * any change to a bucket. An unstamped bucket therefore still has its original entries.
  *
- * <p>A rehash moves entries only between stamped buckets. A table created after the snapshot began
- * therefore need not be walked: its entries are either new or already emitted.
+ * <p>Before a rehash moves an entry, both its old and its new bucket are emitted. The snapshot can
+ * thus ignore any table created after it began: the entries there are either new or already
+ * emitted.
  *
  * <p>Owned by: executor thread.
  */
@@ -43,12 +45,18 @@ final class DictWalk implements Walk {
     return source;
   }
 
-  /** Continues the snapshot on {@code newDictSource}, which has taken over the dict's tables. */
+  /**
+   * Tells the snapshot that another object has taken over the dict's tables, as {@link DictClear}
+   * does to free them.
+   */
   void moveTo(DictSource newDictSource) {
     source = newDictSource;
   }
 
-  /** Passes the bucket's entries to the snapshot, unless that was done already. */
+  /**
+   * Call before a bucket changes. Passes the bucket's entries to the snapshot's visitor, unless the
+   * visitor has already received them.
+   */
   void before(long head) {
     if (Bucket.version(head) != version) {
       Bucket.visit(head, emit);

@@ -4,9 +4,9 @@ import dev.millrace.engine.memory.Memory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry of running snapshots ({@link DictWalk}s) of dicts saved by {@link Dict#store}. Such
- * a dict has no Java object that could reference its walk. Its state block holds the walk's version
- * number instead, which is the lookup key here.
+ * Tracks the running snapshots ({@link DictWalk}s) of dicts that exist only off-heap ({@link
+ * Dict#store}). Off-heap memory cannot hold a Java reference, so such a dict stores its snapshot's
+ * version number instead. This class finds the snapshot by that number.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,7 +18,8 @@ public final class DictWalks {
   private int lastVersion;
 
   /**
-   * Tells a snapshot where the tables of an off-heap dict are. Updated on each {@link Dict#store}.
+   * A snapshot's own copy of an off-heap dict's table addresses and rehash progress. Each {@link
+   * Dict#store} updates the copy.
    */
   private static final class Stored extends DictSource {
     private final DictTable current = new DictTable();

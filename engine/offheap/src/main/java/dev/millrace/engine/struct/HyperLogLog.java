@@ -91,7 +91,10 @@ public final class HyperLogLog {
     return (int) hash & (REGISTERS - 1);
   }
 
-  /** The register value for a hash: the trailing zeros after the index bits, plus 1. */
+  /**
+   * Returns the register value for a hash. Drops the 14 bits that select the register, counts the
+   * trailing zeros of the rest, and adds 1.
+   */
   public static int rank(long hash) {
     return Long.numberOfTrailingZeros(hash >>> 14 | 1L << (RANK_MAX - 1)) + 1;
   }
@@ -162,9 +165,9 @@ public final class HyperLogLog {
 
   /** Reads eight six-bit registers starting at {@code index}, a multiple of eight. */
   static long eightRegisters(long address, int index) {
-    // Eight registers take six bytes, but a long has eight. Read the two extra bytes before the
-    // registers and shift them out, so that the read never passes the end of the value. For the
-    // first registers, the extra bytes belong to the header.
+    // Eight registers take six bytes, but we read eight. Start the read two bytes early, so that it
+    // never passes the end of the value, and shift those two bytes out. This is safe for the first
+    // registers too, because the header precedes them.
     return Memory.getLong(address + HEADER_BYTES + index / 8 * 6L - 2) >>> 16;
   }
 

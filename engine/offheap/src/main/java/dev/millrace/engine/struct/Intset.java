@@ -3,16 +3,15 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * A sorted array of distinct integers in the smallest width that fits them all. Uses Redis's intset
- * format, so RDB and DUMP need no conversion:
+ * A sorted array of distinct integers. All have the same width, which grows when a new number needs
+ * more bytes, and never shrinks. Uses Redis's intset format, so RDB and DUMP need no conversion:
  *
  * <pre>
  *   0                   4             8
  *   | width 2, 4 or 8   | count (u32) | number | number | ...   (little-endian, ascending)
  * </pre>
  *
- * <p>Static functions over an address. The width is upgraded when needed and never downgraded.
- * Owned by: executor thread.
+ * <p>The methods are static and take the set's address. Owned by: executor thread.
  */
 public final class Intset {
   /** Length of an empty set. */
@@ -111,9 +110,10 @@ public final class Intset {
   }
 
   /**
-   * Adds an absent number; the block must have space for {@link #bytesWith}.
+   * Adds a number that is not in the set yet. The caller must first grow the allocation to the size
+   * that {@link #bytesWith} returns.
    *
-   * @param place the result of {@link #find}
+   * @param place the result of {@link #find} for this number
    */
   public static void add(long set, int place, long number) {
     assert place < 0 : "present already";

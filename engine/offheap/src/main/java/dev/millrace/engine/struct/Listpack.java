@@ -105,7 +105,7 @@ public final class Listpack {
     return next == end(lp) ? 0 : next;
   }
 
-  /** Position of the element before this one (or before the end), or 0 before the first. */
+  /** Position of the previous element, or 0 if there is none. Also accepts {@link #end}. */
   public static int previous(long lp, int pos) {
     if (pos == HEADER_BYTES) {
       return 0;
@@ -184,9 +184,9 @@ public final class Listpack {
   }
 
   /**
-   * Finds the first element with this text, skipping {@code skip} elements after each comparison.
+   * Finds the first element with this text. A {@code skip} of 1 compares every second element.
    *
-   * @param from the start position; 0 finds nothing
+   * @param from the start position; if it is 0, the result is 0
    * @return the element's position, or 0
    */
   public static int find(long lp, int from, long address, int length, int skip) {
@@ -339,8 +339,8 @@ public final class Listpack {
   }
 
   /**
-   * Returns the size of an element's backlen field. Redis switches to most larger sizes one value
-   * too early: 16383 takes three bytes, although it fits in two. This method must do the same,
+   * Returns the size of an element's backlen field. Redis's thresholds above 127 are off by one: a
+   * length of 16383 takes three bytes, although it fits in two. This method copies that quirk,
    * because listpack validation checks the field's size.
    */
   static int backBytes(int length) {
@@ -526,7 +526,7 @@ public final class Listpack {
   private static void addToCount(long lp, int change) {
     int count = Memory.getShort(lp + COUNT) & 0xFFFF;
     if (count != UNKNOWN_COUNT) {
-      // No overflow check is needed: a count that reaches 65535 becomes UNKNOWN_COUNT.
+      // The count cannot overflow: 65535 equals UNKNOWN_COUNT, so counting stops there.
       Memory.putShort(lp + COUNT, (short) (count + change));
     }
   }

@@ -3,9 +3,9 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Validates untrusted bytes as a {@link Listpack}.
+ * Checks whether untrusted bytes form a valid {@link Listpack}.
  *
- * <p>Static functions over an address. Thread-safe.
+ * <p>Stateless and thread-safe.
  */
 public final class ListpackValidation {
   private ListpackValidation() {}

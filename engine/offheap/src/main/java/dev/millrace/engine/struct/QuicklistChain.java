@@ -107,8 +107,8 @@ abstract class QuicklistChain {
   // Detached nodes, not yet freed
 
   final void detach(long first, long last, long count) {
-    // A running snapshot follows the original links, so give it both neighbours before their links
-    // change.
+    // Make a running snapshot save both neighbours now. It finds unsaved nodes by following their
+    // links, and the neighbours' links are about to change.
     aboutToChange(QuicklistNode.previous(first));
     aboutToChange(QuicklistNode.next(last));
     bridge(QuicklistNode.previous(first), QuicklistNode.next(last));
@@ -140,7 +140,10 @@ abstract class QuicklistChain {
     detachedNodes = 0;
   }
 
-  /** Moves the detached nodes into a stored list that supports only {@link #freeSome}. */
+  /**
+   * Stores the detached nodes as a separate list, so that they can be freed lazily. The only valid
+   * operation on that list is {@link #freeSome}.
+   */
   public void storeDetached(long state) {
     Memory.putLong(state + Quicklist.HEAD, detached);
     Memory.putLong(state + Quicklist.TAIL, 0);
@@ -203,7 +206,11 @@ abstract class QuicklistChain {
     return needed <= usable ? node : moved(node, memory.reallocate(node, needed));
   }
 
-  /** Like {@link #reserve}, but over-allocates, up to a listpack size of {@code bytesMax}. */
+  /**
+   * Like {@link #reserve}, but allocates extra space for later appends.
+   *
+   * @param bytesMax the listpack size beyond which no extra space is added
+   */
   final long reserveAhead(long node, int growth, int bytesMax) {
     aboutToChange(node);
     long needed = needed(node, growth);
@@ -215,12 +222,15 @@ abstract class QuicklistChain {
       QuicklistNode.gap(node, 0);
       return withRoom(node, needed, bytesMax);
     }
-    // A list's only node can grow at both ends, so leave half of the spare space at each end.
+    // If this is the list's only node, it can grow at both ends. In that case, leave half of the
+    // spare space before the listpack.
     QuicklistNode.gap(node, QuicklistNode.previous(node) == 0 ? (usable - needed) / 2 : 0);
     return node;
   }
 
-  /** Like {@link #reserveAhead}, but reserves the space before the listpack. */
+  /**
+   * Like {@link #reserveAhead}, but puts the free space in front of the listpack, for prepending.
+   */
   final long reserveBefore(long node, int growth, int bytesMax) {
     aboutToChange(node);
     if (QuicklistNode.gap(node) >= growth) {
@@ -287,8 +297,8 @@ abstract class QuicklistChain {
   final void link(long node, long left, long right) {
     QuicklistNode.mark(node, walkVersion());
     if (left != 0 && right != 0) {
-      // A running snapshot finds the remaining nodes by following their links, which this insert
-      // changes. Make the snapshot emit the left node first.
+      // Make a running snapshot save the left node now. It finds unsaved nodes by following their
+      // links, and must not follow the changed link into the new node.
       aboutToChange(left);
     }
     bridge(left, node);

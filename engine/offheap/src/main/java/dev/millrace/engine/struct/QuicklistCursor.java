@@ -80,8 +80,8 @@ public final class QuicklistCursor {
   }
 
   /**
-   * Updates the cursor after a small list's listpack was converted into the only node of {@code
-   * list}.
+   * Keeps the cursor on the same element after its listpack has been converted into a one-node
+   * quicklist.
    */
   public void movedInto(Quicklist list) {
     node = list.head;
@@ -106,7 +106,10 @@ public final class QuicklistCursor {
     return position != 0;
   }
 
-  /** The {@link Listpack} position within the standalone listpack. */
+  /**
+   * Returns the current element's byte offset in the {@link Listpack}. Use this for a small list
+   * that is stored as a single listpack.
+   */
   public int position() {
     return position;
   }

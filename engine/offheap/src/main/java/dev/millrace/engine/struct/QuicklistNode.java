@@ -3,7 +3,8 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * A {@link Quicklist} node: one allocation holding either a listpack or a single oversized element.
+ * Accessors for a {@link Quicklist} node. A node is one allocation. It holds either a listpack or a
+ * single oversized ("plain") element.
  *
  * <pre>
  *   0          8        16     20     24
@@ -15,7 +16,7 @@ import dev.millrace.engine.memory.Memory;
  *   gap    free space before the listpack, so that prepending moves no elements
  * </pre>
  *
- * <p>Static functions over an address. Owned by: executor thread.
+ * <p>The methods are static and take the node's address. Owned by: executor thread.
  */
 final class QuicklistNode {
   static final int HEADER_BYTES = 24;
@@ -75,7 +76,10 @@ final class QuicklistNode {
     return Math.max(0, PACKED - Memory.getInt(node + KIND));
   }
 
-  /** Moves the listpack within its block so that {@code bytes} are free before it. */
+  /**
+   * Moves the listpack within the node, to leave the given number of free bytes in front of the
+   * listpack.
+   */
   static void gap(long node, long bytes) {
     long from = content(node);
     Memory.putInt(node + KIND, Math.toIntExact(PACKED - bytes));

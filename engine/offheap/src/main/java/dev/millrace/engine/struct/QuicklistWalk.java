@@ -7,17 +7,19 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * An incremental point-in-time snapshot of a quicklist that continues to be modified. Each node is
- * emitted once, together with its original index (ordinal). That happens when the walk reaches the
- * node, or just before the node changes.
+ * An incremental point-in-time snapshot of a quicklist that continues to be modified. The snapshot
+ * emits each node once, by passing it to a visitor together with its original index (ordinal). That
+ * happens when the snapshot reaches the node, or just before the node changes.
  *
- * <p>The nodes not yet emitted form <em>runs</em>: sequences whose links have not changed since the
- * snapshot began. A run stores only the ordinals of its first and last node. When a command changes
- * a node inside a run, the walk finds its ordinal by counting the nodes to the nearer end of the
- * run. That costs no more than the command has already spent on finding the node.
+ * <p>Nodes do not store their ordinals. Instead, the snapshot tracks <em>runs</em>: sequences of
+ * adjacent nodes that it has not emitted yet, and whose links are therefore unchanged. Each run
+ * knows the ordinals of its first and last node. When a command changes a node inside a run, the
+ * snapshot finds that node's ordinal by counting the nodes to the nearer end of the run. The
+ * counting costs no more than the command has already spent on finding the node.
  *
- * <p>Each walk has a version number. A node's {@code mark} field holds that number if the node is
- * new or already emitted. It holds the negated number if the node is first or last in a run.
+ * <p>Each snapshot has a version number. A node's {@code mark} field holds that number if the node
+ * is new or already emitted. The field holds the negated number if the node is first or last in a
+ * run.
  *
  * <p>Owned by: executor thread.
  */
@@ -68,7 +70,10 @@ final class QuicklistWalk implements Walk {
     }
   }
 
-  /** Passes the node to the snapshot, unless it is new or was already emitted. */
+  /**
+   * Call before a node changes. Passes the node to the snapshot's visitor, unless the visitor
+   * already has it or the node was added after the snapshot began.
+   */
   void before(long node) {
     if (QuicklistNode.mark(node) == version) {
       return;

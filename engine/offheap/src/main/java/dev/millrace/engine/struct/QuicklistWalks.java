@@ -6,9 +6,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry of running quicklist snapshots ({@link QuicklistWalk}s). A list has no Java object
- * that could reference its walk. Its state block holds the walk's version number instead, which is
- * the lookup key here.
+ * Tracks the running snapshots of quicklists ({@link QuicklistWalk}s). A list lives off-heap and
+ * cannot hold a Java reference, so it stores its snapshot's version number instead. This class
+ * finds the snapshot by that number.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,9 +24,9 @@ public final class QuicklistWalks {
   private int lastVersion;
 
   /**
-   * Starts a snapshot of a list saved by {@link Quicklist#store}. The state block may move during
-   * the snapshot. A {@link Quicklist} that has already loaded the list must reload the state before
-   * making changes.
+   * Starts a snapshot of a list saved by {@link Quicklist#store}. The list's state block may move
+   * to another address during the snapshot. A {@link Quicklist} object that loaded the list earlier
+   * does not know about the snapshot, so it must load the list again before changing it.
    */
   public Walk start(long state, Visitor emit) {
     lastVersion = lastVersion == Integer.MAX_VALUE ? 1 : lastVersion + 1;

@@ -21,18 +21,19 @@ public final class RegisterUnion {
   private static final long TOP_BITS = 0x820820820820L;
 
   /**
-   * The estimate needs the sum of all register weights, where a register with value r weighs 2^-r.
-   * That sum is a fixed-point long with this many fraction bits. The weights leave its lowest bits
-   * unused, so those bits count the registers that are zero.
+   * The number of fraction bits in the fixed-point sum that {@link #count} computes. Each non-zero
+   * register with value r adds a weight of 2^-r to the sum. No weight is small enough to reach the
+   * lowest bits, so those bits are used to count the zero registers.
    */
   private static final int WEIGHT_POINT = 48;
 
   private static final long ZEROS_MASK = 2 * REGISTERS - 1;
 
   /**
-   * A lookup table for adding two adjacent registers to the fixed-point sum at once. The index is
-   * the 12 bits of the two registers, whose values must be below 32. An entry has the sum of their
-   * weights (2^-value) in its high bits, and the number of zero registers in its low bits.
+   * A lookup table that lets {@link #count} process two registers at once. The index is the 12 bits
+   * of two adjacent registers, whose values must be below 32. The entry is the amount that they add
+   * to the sum: their weights (2^-value) in the high bits, and the number of zero registers in the
+   * low bits.
    */
   private static final long[] PAIR_WEIGHTS = new long[1 << 12];
 
@@ -80,10 +81,10 @@ public final class RegisterUnion {
       long a = words[i];
       long b = other[i];
       long differing = a ^ b;
-      // Take the maximum of eight register pairs at once. First compare the five low bits of each
-      // pair by subtracting. The top bit of each register is set in a and cleared in b, so that no
-      // borrow crosses into the next register. That bit stays set if the low bits of a are at least
-      // those of b.
+      // Take the maximum of eight register pairs at once. Start by comparing the five low bits of
+      // each pair: set each register's top bit in a, clear it in b, and subtract. The top bit
+      // absorbs any borrow, so the registers do not affect each other. It stays set if a's low bits
+      // are >= b's.
       long lowAtLeast = (a | TOP_BITS) - (b & ~TOP_BITS);
       long atLeast = (lowAtLeast ^ ((lowAtLeast ^ a) & differing)) & TOP_BITS;
       words[i] = b ^ (differing & ((atLeast << 1) - (atLeast >>> 5)));
@@ -149,8 +150,8 @@ public final class RegisterUnion {
     if ((bits & TOP_BITS) != 0) {
       return countByHistogram();
     }
-    // All registers are below 32, so this fixed-point sum is exact. Redis's floating-point sum is
-    // then exact too, and both give the same estimate.
+    // Every register value is below 32, so the fixed-point sum has no rounding error. Neither does
+    // the floating-point sum that Redis uses, so our estimate matches Redis's.
     return HyperLogLog.estimate(
         Math.scalb((double) (sum & ~ZEROS_MASK), -WEIGHT_POINT), (int) (sum & ZEROS_MASK));
   }

@@ -9,14 +9,15 @@ public interface Relocation {
   Relocation NONE = (entry, mover) -> entry;
 
   /**
-   * Moves entries without updating other references. Use when only the calling structure points to
-   * them.
+   * Moves entries and updates nothing else. Use when the dict or tree being defragmented holds the
+   * only pointer to each entry.
    */
   Relocation UNSHARED = (entry, mover) -> mover.compact(entry);
 
   /**
-   * Optionally moves an entry and updates all references to it outside the calling structure. Must
-   * not access that structure.
+   * Moves an entry if the mover selects it. The dict or tree being defragmented updates its own
+   * pointer afterwards, and must not be accessed during this call. The implementation must update
+   * all other pointers to the entry.
    *
    * @return the entry's current address
    */

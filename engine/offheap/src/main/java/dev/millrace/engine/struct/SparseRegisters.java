@@ -31,7 +31,8 @@ public final class SparseRegisters {
   private int firstBefore;
   private int beforeThat;
 
-  // The position from which a search for a higher register can resume, instead of starting over.
+  // A position just before the last raised register. A search for a higher register index starts
+  // there, instead of at the beginning.
   private int resume = NONE;
   private int resumeFirst;
   private int resumeIndex;
@@ -49,9 +50,8 @@ public final class SparseRegisters {
   public boolean locate(long address, int bytes, int register) {
     if (resume != NONE && register > resumeIndex) {
       boolean found = search(address, bytes, register, resume, resumeFirst);
-      // raise() also needs the run before the one found. If the register is in the very first run
-      // that the resumed search examined, the run before it is unknown. Search from the start in
-      // that case.
+      // raise() also needs to know the preceding run. If the resumed search matched its very first
+      // run, it never saw the preceding one, so search again from the start.
       if (found && before != NONE) {
         return true;
       }
@@ -109,7 +109,10 @@ public final class SparseRegisters {
     return rank <= VALUE_MAX;
   }
 
-  /** The growth in bytes from raising the located register, before runs are merged. */
+  /**
+   * Returns how many bytes {@link #raise} will add by splitting the run that {@link #locate} found.
+   * Ignores any bytes saved by merging runs afterwards.
+   */
   public int growth(long address) {
     boolean isZeros = value(address + at) == 0;
     int left = index - first;
@@ -122,9 +125,10 @@ public final class SparseRegisters {
   }
 
   /**
-   * Raises the located register. The caller must have reserved {@link #growth} more bytes.
+   * Sets the register that {@link #locate} found to a higher value. The caller must have reserved
+   * {@link #growth} more bytes.
    *
-   * @return the value's new length
+   * @return the HyperLogLog's new length in bytes
    */
   public int raise(long address, int bytes, int rank) {
     int value = value(address + at);
@@ -147,8 +151,8 @@ public final class SparseRegisters {
   }
 
   /**
-   * Goes back two runs from the run that {@link #locate} found, and returns how many registers that
-   * run covers.
+   * Returns the number of registers in run n - 2, where run n is the one that {@link #locate}
+   * found.
    */
   private int lengthOf(long address, int bytes) {
     return run(address + beforeThat, address + bytes);
@@ -165,7 +169,11 @@ public final class SparseRegisters {
     return 1;
   }
 
-  /** Merges adjacent equal runs up to the maximum run length, starting before the changed run. */
+  /**
+   * Merges neighbouring runs that have the same non-zero value, if the result fits in one run.
+   * Examines only a few runs, starting with the one before the change. Returns the new length in
+   * bytes.
+   */
   private int join(long address, int bytes) {
     int length = bytes;
     int position = before == NONE ? HyperLogLog.HEADER_BYTES : before;

@@ -5,24 +5,27 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * An off-heap order-statistic B+tree: an ordered set whose nodes store subtree sizes, so that rank
- * and select take one descent.
+ * An ordered set, stored as an off-heap B+tree. Inner nodes store the size of each subtree (an
+ * order-statistic tree). One descent therefore finds the rank of an element, or the element at a
+ * rank.
  *
  * <p>Each element, called a slot, consists of two longs. The <em>prefix</em> is the primary sort
- * key, compared as a signed number (flip the top bit of an unsigned value). The <em>item</em> is a
- * non-zero address or number defined by the caller. The comparator only breaks ties between equal
- * prefixes, so most comparisons read no memory outside the node. Duplicates are not allowed.
+ * key, compared as a signed number. To sort unsigned values, flip their top bit. The <em>item</em>
+ * is a non-zero address or number defined by the caller. Items are compared only if their prefixes
+ * are equal, so most comparisons read no memory outside the node. Duplicates are not allowed.
  *
- * <p>Each inner slot starts with a copy of its subtree's first slot. Inner nodes therefore never
- * refer to removed items, and an item may be freed right after removal. Leaves are doubly linked
- * for {@link TreeCursor}. The first and last leaves split unevenly so that sorted insertion
- * produces full leaves; other nodes split in the middle. A node less than a quarter full is merged
- * or rebalanced with a neighbour. A small tree is a single growable leaf.
+ * <p>An inner node's key for a subtree is always a copy of that subtree's current first element.
+ * Inner nodes therefore never refer to removed items, and an item may be freed right after removal.
+ * Leaves are doubly linked for {@link TreeCursor}.
+ *
+ * <p>The first and last leaves split unevenly so that sorted insertion produces full leaves; other
+ * nodes split in the middle. A node less than a quarter full is merged or rebalanced with a
+ * neighbour. A small tree is a single growable leaf.
  *
  * <p>Owned by: executor thread.
  */
 public final class Tree extends TreeNodes implements AutoCloseable {
-  /** Breaks ties between items that have the same sort prefix. */
+  /** Compares two items whose primary sort keys (prefixes) are equal. */
   @FunctionalInterface
   public interface Order {
     /** Negative, zero or positive as the item comes before, equals or comes after the other. */
@@ -30,12 +33,15 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * A search key that is compared with the items that share its sort prefix. Usually a reused
-   * mutable object.
+   * A search key. A search first compares the primary sort keys (prefixes), and calls this
+   * interface only to break a tie. Callers usually reuse one mutable instance.
    */
   @FunctionalInterface
   public interface Target {
-    /** Negative, zero or positive as the target comes before, equals or comes after the item. */
+    /**
+     * Returns a negative number if this search key sorts before the item, 0 if they are equal, and
+     * a positive number otherwise.
+     */
     int compareTo(long item);
   }
 
@@ -68,7 +74,10 @@ public final class Tree extends TreeNodes implements AutoCloseable {
 
   private final ItemTarget sought;
 
-  /** Creates an empty tree without allocating. It can also be bound to stored trees by load(). */
+  /**
+   * Creates an empty tree, which uses no off-heap memory yet. Call {@link #load} to use this object
+   * for a stored tree instead.
+   */
   public Tree(SlabAllocator memory, Order order) {
     super(memory);
     this.sought = new ItemTarget(order);
@@ -199,9 +208,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Counts the items that sort before a search key. Only the items are compared, not their sort
-   * prefixes. The result is therefore correct only if the items alone are in sorted order
-   * throughout the tree.
+   * Counts the items that sort before a search key, ignoring the primary sort keys (prefixes). The
+   * result is correct only if ignoring the prefixes does not change the order, for example because
+   * all prefixes are equal.
    */
   public long countBefore(Target target) {
     if (root == 0) {
@@ -278,9 +287,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Runs one defragmentation step, which handles a few items. A tree node is defragmented together
-   * with its first items. If items are removed between steps, the ranks shift and the pass may skip
-   * some items.
+   * Runs one defragmentation step, which handles a few items. The step that handles the first items
+   * of a tree node also handles the node itself. If items are removed between steps, the ranks
+   * shift and the pass may skip some items.
    *
    * @param rank 0 to begin, then the previous result
    * @return the next rank, 0 at the end
@@ -315,9 +324,10 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Frees part of the tree, starting from the end. Afterwards only this method may be called.
+   * Frees part of the tree, starting from the end. The first call makes the tree unusable, except
+   * for further calls to this method.
    *
-   * @param slots the approximate number of slots to free
+   * @param slots the approximate number of elements to free
    * @param free receives each item and may free it
    * @return whether more remains
    */

@@ -150,7 +150,7 @@ final class TreeNode {
     Memory.putLong(slot + BELOW, below);
   }
 
-  /** Refreshes an inner slot's key from its child's first slot. */
+  /** Updates the key that an inner node stores for a child, by copying the child's first key. */
   static void takeFirst(long inner, int index, long child, boolean childIsLeaf) {
     long first = slot(child, 0, childIsLeaf);
     set(innerSlot(inner, index), prefix(first), item(first));

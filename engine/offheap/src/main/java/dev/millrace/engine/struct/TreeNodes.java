@@ -16,7 +16,10 @@ abstract class TreeNodes {
   private static final int LEAF_MIN = TreeNode.LEAF_SLOTS / 4;
   private static final int INNER_MIN = TreeNode.INNER_SLOTS / 4;
 
-  /** Siblings are merged if the result is at most 7/8 full; otherwise they are rebalanced. */
+  /**
+   * Two sibling nodes are merged if the result is at most 7/8 full. Otherwise slots move from the
+   * fuller node to the emptier one.
+   */
   private static final int LEAF_MERGED = TreeNode.LEAF_SLOTS * 7 / 8;
 
   private static final int INNER_MERGED = TreeNode.INNER_SLOTS * 7 / 8;
@@ -29,7 +32,7 @@ abstract class TreeNodes {
   /** Levels of inner nodes above the leaves. */
   int height;
 
-  /** Whether the last {@link #position} found a slot that equals the target. */
+  /** Whether the last call to {@link #position} found an exact match. */
   boolean exact;
 
   /** Rank of the first slot of the leaf that {@link #leafOf} found. */
@@ -89,7 +92,10 @@ abstract class TreeNodes {
     return target.compareTo(TreeNode.item(slot));
   }
 
-  /** Index of the last child whose first slot is at or before the target, or 0 if there is none. */
+  /**
+   * Returns the index of the child in which a search continues: the last child whose first key is
+   * at most the search key. Returns 0 if the search key precedes all children.
+   */
   private static int childOf(long inner, long prefix, Tree.Target target) {
     int low = 1;
     int high = TreeNode.count(inner);
@@ -104,7 +110,10 @@ abstract class TreeNodes {
     return low - 1;
   }
 
-  /** Finds the target's leaf and stores the rank of its first slot in rankOfLeaf. */
+  /**
+   * Finds the leaf in which a search key belongs. Sets {@link #rankOfLeaf} to the number of
+   * elements in all earlier leaves.
+   */
   final long leafOf(long prefix, Tree.Target target) {
     long node = root;
     long before = 0;
@@ -117,7 +126,7 @@ abstract class TreeNodes {
     return node;
   }
 
-  /** Counts the slots before the target, comparing only items and ignoring prefixes. */
+  /** Implements {@link Tree#countBefore} for a non-empty tree. */
   final long countOfBefore(Tree.Target target) {
     long node = root;
     long before = 0;
@@ -143,10 +152,10 @@ abstract class TreeNodes {
   }
 
   /**
-   * Finds the target's leaf and records the path to it.
+   * Finds the leaf in which a search key belongs, and records the path from the root.
    *
-   * @param making whether to split full inner nodes preemptively for an insert; the root must not
-   *     be full
+   * @param making true before an insert. Full inner nodes are then split on the way down, so that
+   *     there is room for a new leaf. The caller must ensure that the root is not full
    */
   final long descend(long prefix, Tree.Target target, boolean making) {
     long node = root;
@@ -244,8 +253,9 @@ abstract class TreeNodes {
   }
 
   /**
-   * Splits a full leaf before an insert at index {@code at}. At either end of the tree all slots
-   * stay on one side, so that sorted insertion produces full leaves.
+   * Splits a full leaf to make room for an insert at the given index. The leaf is normally split in
+   * the middle. If the new element is the tree's first or last, it gets a leaf of its own instead,
+   * so that sorted insertion produces full leaves.
    *
    * @return the number of slots in the left leaf
    */
@@ -279,8 +289,9 @@ abstract class TreeNodes {
   }
 
   /**
-   * Updates the keys in a leaf's ancestors after the leaf's first slot changed. Uses the path of
-   * the last descent.
+   * Call after a leaf's first element has changed. Updates the ancestors that use that element as a
+   * key. The leaf must be the one that the last search found, because this method follows the
+   * recorded path.
    */
   final void firstChanged(long leaf) {
     long node = leaf;
@@ -293,7 +304,10 @@ abstract class TreeNodes {
     }
   }
 
-  /** Removes slots from the leaf found by the last descent, and rebalances up to the root. */
+  /**
+   * Removes elements from the leaf that the last search found. Then follows the recorded path back
+   * to the root, and merges or rebalances the nodes that have become too small.
+   */
   final void removeAt(long leaf, int index, int n) {
     TreeNode.close(leaf, index, n, true);
     size -= n;
@@ -372,8 +386,9 @@ abstract class TreeNodes {
   }
 
   /**
-   * Defragments the leaf found by the last descent, and each ancestor whose subtree starts with
-   * that leaf. Keeps the recorded path up to date.
+   * Defragments the leaf that the last search found. Also defragments each inner node whose
+   * leftmost leaf it is, so that a pass handles every inner node once. Updates the recorded search
+   * path.
    *
    * @return the leaf's current address
    */
