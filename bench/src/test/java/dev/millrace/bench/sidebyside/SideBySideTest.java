@@ -38,7 +38,8 @@ class SideBySideTest {
   }
 
   @Test
-  void theTablesAndTheChartShouldIncludeEveryKindOfWorkload(@TempDir Path directory) throws Exception {
+  void theTablesAndTheChartShouldIncludeEveryKindOfWorkload(@TempDir Path directory)
+      throws Exception {
     Path chart = directory.resolve("chart.svg");
     String cases = "set:c200,get:p16,set:redis-benchmark,cache,get:tls,get:handshakes,get:v16k";
 

@@ -84,7 +84,8 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void restoringToATimeAfterTheFirstNewWriteShouldUseTheNewHistory(boolean inBucket) throws IOException {
+  void restoringToATimeAfterTheFirstNewWriteShouldUseTheNewHistory(boolean inBucket)
+      throws IOException {
     try (SteppedBackup backup = diverged(inBucket, false);
         BranchWriter writer = backup.target.append(master.id())) {
       master.tick(1);

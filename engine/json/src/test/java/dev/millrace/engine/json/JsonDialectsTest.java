@@ -85,7 +85,8 @@ class JsonDialectsTest {
           {"a":1} | SET k $a 2
           {"a":1} | SET k $['\\u0061'] 2
           """)
-  void l5_aReplicaShouldRejectAValkeyWriteThatItCannotApplyIdentically(String document, String command) {
+  void l5_aReplicaShouldRejectAValkeyWriteThatItCannotApplyIdentically(
+      String document, String command) {
     try (JsonRunner client = holding(document);
         JsonRunner valkey = holding(document).following(JsonDialect.VALKEY)) {
       assertThat(run(valkey, command)).contains("cannot reproduce");

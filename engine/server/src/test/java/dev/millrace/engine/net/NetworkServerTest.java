@@ -90,7 +90,8 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void repliesShouldStayInOrderWhenAPipelineSpansSeveralBatches(TransportChoice transport) throws Exception {
+  void repliesShouldStayInOrderWhenAPipelineSpansSeveralBatches(TransportChoice transport)
+      throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       int commands = 30_000;
@@ -370,7 +371,8 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void closeShouldDisconnectTheClientEvenAfterTakeSocket(TransportChoice transport) throws Exception {
+  void closeShouldDisconnectTheClientEvenAfterTakeSocket(TransportChoice transport)
+      throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       Connection connection = onlyConnection(server);

@@ -12,7 +12,8 @@ class DiskLogTest {
   private static final long WRITING_NAP_NANOS = 1000;
 
   @Test
-  void theAofWriterShouldPollFrequentlyOnlyWhileAnAofIsOpen(@TempDir Path directory) throws IOException {
+  void theAofWriterShouldPollFrequentlyOnlyWhileAnAofIsOpen(@TempDir Path directory)
+      throws IOException {
     try (StreamOnDisk parts = new StreamOnDisk(directory)) {
       parts.disk.pacedBy(parts.pace, WRITING_NAP_NANOS);
       assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_NAP_NANOS);

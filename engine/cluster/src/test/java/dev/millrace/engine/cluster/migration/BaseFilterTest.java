@@ -137,8 +137,7 @@ class BaseFilterTest {
         "XTRIM s MAXLEN 0; XSETID s 1",
         "XTRIM s MAXLEN 0; XSETID s 1; XADD s 2 a 1"
       })
-  void shouldMigrateAStreamThatWasRewoundWithXsetid(String commands)
-      throws IOException {
+  void shouldMigrateAStreamThatWasRewoundWithXsetid(String commands) throws IOException {
     stream(new SplittableRandom(1), "s", 20);
     source.done("XADD", "s", 5000, "a", 1);
     source.done("XREADGROUP", "GROUP", "busy", "one", "STREAMS", "s", ">");
