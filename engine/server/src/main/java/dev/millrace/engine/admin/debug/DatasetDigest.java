@@ -15,8 +15,8 @@ import java.util.HexFormat;
 /**
  * Computes DEBUG DIGEST: 20 bytes that do not depend on key order and match Redis's result. The
  * digest of a key mixes in its name, type (4 bytes, big-endian) and value, in that order, plus the
- * marker {@code !!expire!!} if it has a TTL. The key digests are XORed together, along with the
- * number of each non-empty database.
+ * marker {@code !!expire!!} if it has a TTL. The key digests are XORed together. The number of each
+ * non-empty database is mixed in before its keys.
  *
  * <p>Owned by: executor thread.
  */
