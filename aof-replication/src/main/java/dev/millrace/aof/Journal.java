@@ -247,7 +247,7 @@ public final class Journal implements EventHandler<StreamEvent> {
       // Stop waiting and throw if the sync thread has failed. The snapshot cannot finish until that
       // thread updates the manifest, so this loop would never end.
       background.requireSound();
-      log.retire();
+      health.withRoom(log::retire);
       log.environment().parkNanos(BASE_RETRY_NANOS);
     }
   }

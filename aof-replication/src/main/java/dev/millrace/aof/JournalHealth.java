@@ -87,7 +87,7 @@ final class JournalHealth {
         }
         // Try to free space by running retention. It may delete more than last time, because the
         // free space or the settings may have changed.
-        quietRetries = log.retire() ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
+        quietRetries = freeSpace() ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
         if (!waiting && quietRetries == 0) {
           waiting = true;
           startWaiting(JournalState.DISK_FULL, e);
@@ -103,6 +103,18 @@ final class JournalHealth {
         }
         environment.parkNanos(FULL_RETRY_NANOS);
       }
+    }
+  }
+
+  /** Deletes the files that are no longer retained. Returns whether it deleted any. */
+  private boolean freeSpace() throws IOException {
+    try {
+      return log.retire();
+    } catch (IOException e) {
+      if (FileTrouble.isLackOfDescriptors(e)) {
+        return false;
+      }
+      throw e;
     }
   }
 

@@ -373,16 +373,29 @@ public final class ChronicleLedger implements Ledger {
           "Ledger {} was lost and is being recreated: {}", files.directory(), failure.toString());
       return true;
     }
-    IOException stale = null;
-    try {
-      files.putAside();
-    } catch (IOException e) {
-      stale = e;
+    // A lack of descriptors does not damage the files. Keep them, so that a restart in the meantime
+    // still finds the replication IDs.
+    IOException stale = lackOfDescriptorsIn(failure);
+    if (stale == null) {
+      try {
+        files.putAside();
+      } catch (IOException e) {
+        stale = e;
+      }
     }
     if (failures > 2) {
       suspend(failure, stale);
     }
     return true;
+  }
+
+  private static @Nullable IOException lackOfDescriptorsIn(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof IOException io && FileTrouble.isLackOfDescriptors(io)) {
+        return io;
+      }
+    }
+    return null;
   }
 
   private void suspend(Throwable failure, @Nullable IOException stale) {

@@ -78,6 +78,7 @@ class AofLifeCycleTest {
     sleepMillis(3000);
 
     assertThat(replica.log()).contains("NO_DESCRIPTORS").doesNotContain("FAILED");
+    assertThat(replica.directory().resolve("appendonlydir/ledger.old")).doesNotExist();
     assertRecovers(replica);
   }
 
