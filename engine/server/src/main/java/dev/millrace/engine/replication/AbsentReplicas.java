@@ -51,9 +51,15 @@ final class AbsentReplicas {
   /** Starts the grace period of a replica that has just disconnected. */
   void grant(Grace grace) {
     if (graces.size() == ENTRIES_MAX) {
-      graces.removeFirst();
+      graces.remove(
+          graces.stream().filter(this::hasProbablyMoved).findFirst().orElse(graces.getFirst()));
     }
     graces.add(grace);
+  }
+
+  private boolean hasProbablyMoved(Grace grace) {
+    return grace.replica().isServer()
+        && entries.stream().noneMatch(each -> each.address().equals(grace.replica().address()));
   }
 
   List<Grace> graces() {

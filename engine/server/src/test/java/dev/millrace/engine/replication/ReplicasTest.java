@@ -186,4 +186,15 @@ class ReplicasTest {
 
     assertThat(claims()).extracting(Claim::offset).containsExactly(20L, 30L);
   }
+
+  @Test
+  void l7_manyAddressChangesShouldNotEndAnotherGracePeriod() {
+    leaves(syncs("away", 1, 20));
+
+    for (int move = 0; move <= AbsentReplicas.ENTRIES_MAX; move++) {
+      leaves(resumes("pod" + move, 1, 30));
+    }
+
+    assertThat(claims()).hasSize(AbsentReplicas.ENTRIES_MAX).contains(new Claim(20, 100));
+  }
 }
