@@ -109,6 +109,8 @@ class BucketEndToEndTest {
     await()
         .until(
             () -> writer.metric("lag_seconds") >= 12 && writer.metric("failed_requests_total") > 0);
+    // Earlier faults count as failed requests too, so keep the outage until a timeout is reported.
+    await().until(() -> Files.readString(root.resolve("output")).contains("timed out"));
     assertThat(writer.metric("last_upload_timestamp_seconds"))
         .isBetween(beforeSecond - 10, beforeSecond + 10);
     proxy.otherwise(() -> Fault.quickOrNone(faults, 10));
@@ -118,9 +120,7 @@ class BucketEndToEndTest {
     assertThat(restoredDigest()).isEqualTo(digest(master));
     assertThat(restoredDigest("--to", "@" + beforeSecond)).isEqualTo(before);
     assertThat(succeed("aof", "verify", bucket)).contains("Intact");
-    assertThat(Files.readString(root.resolve("output")))
-        .contains("timed out")
-        .doesNotContain(FakeS3.SECRET);
+    assertThat(Files.readString(root.resolve("output"))).doesNotContain(FakeS3.SECRET);
     assertThat(info(master, "sync_full")).isEqualTo("1");
   }
 
