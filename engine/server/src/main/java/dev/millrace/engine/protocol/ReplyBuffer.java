@@ -4,6 +4,7 @@ import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -35,12 +36,12 @@ public abstract sealed class ReplyBuffer {
    * @param released runs once, after the bytes are sent or dropped
    */
   public static ReplyBuffer of(ByteBuffer bytes, Runnable released) {
-    return new Foreign(MemorySegment.ofBuffer(bytes).address(), bytes.remaining(), released);
+    return new Foreign(MemorySegment.ofBuffer(bytes).address(), bytes.remaining(), bytes, released);
   }
 
   /** An empty marker that runs an action once all earlier buffers are sent or dropped. */
   public static ReplyBuffer mark(Runnable reached) {
-    return new Foreign(0, 0, reached);
+    return new Foreign(0, 0, null, reached);
   }
 
   /** Address of the first byte. */
@@ -217,10 +218,14 @@ public abstract sealed class ReplyBuffer {
 
   /** A view of memory that is owned elsewhere, such as a block of the replication backlog. */
   private static final class Foreign extends ReplyBuffer {
+    // The garbage collector frees a direct buffer's memory unless the buffer stays reachable (law
+    // L3).
+    private final @Nullable ByteBuffer owner;
     private final Runnable released;
 
-    Foreign(long address, int bytes, Runnable released) {
+    Foreign(long address, int bytes, @Nullable ByteBuffer owner, Runnable released) {
       super(address, bytes);
+      this.owner = owner;
       this.released = released;
       length = bytes;
     }
@@ -228,6 +233,7 @@ public abstract sealed class ReplyBuffer {
     @Override
     void goHome() {
       released.run();
+      Reference.reachabilityFence(owner);
     }
   }
 }
