@@ -232,8 +232,11 @@ public abstract sealed class ReplyBuffer {
 
     @Override
     void goHome() {
-      released.run();
-      Reference.reachabilityFence(owner);
+      try {
+        released.run();
+      } finally {
+        Reference.reachabilityFence(owner);
+      }
     }
   }
 }
