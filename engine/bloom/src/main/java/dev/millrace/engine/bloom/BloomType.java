@@ -70,7 +70,7 @@ final class BloomType implements ModuleType {
     return Entry.type(entry) == entryType;
   }
 
-  /** Throws WRONGTYPE unless the entry is a Bloom filter or the key is missing (0). */
+  /** Throws WRONGTYPE if the entry holds another type. A missing key (0) is accepted. */
   void require(long entry) {
     if (entry != 0 && !isFilter(entry)) {
       throw CommandError.WRONG_TYPE;
@@ -128,7 +128,6 @@ final class BloomType implements ModuleType {
     TOO_LARGE
   }
 
-  /** Adds an item. */
   Added add(Database database, long entry, long hash, long address, long bytes) {
     long chain = chain(entry);
     long first = BloomChain.firstHash(address, bytes);

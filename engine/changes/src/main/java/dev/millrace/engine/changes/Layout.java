@@ -16,9 +16,8 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Materializes ("lays out") changes from the AOF as entries of an in-memory Redis Stream. The
- * entries stay cached until another range is requested, because consumers usually read
- * sequentially.
+ * Loads changes from the AOF as entries of an in-memory Redis Stream. The entries stay cached until
+ * another range is requested, because consumers usually read sequentially.
  *
  * <p>The cache is bounded (law L7): reading stops after the chunk that reaches {@value
  * #ENTRIES_MAX} entries or {@value #BYTES_MAX} bytes.
@@ -101,7 +100,7 @@ final class Layout implements AutoCloseable {
     return changes.next();
   }
 
-  /** The offset of the last materialized change; 0 if there is none. */
+  /** The offset of the last loaded change; 0 if there is none. */
   long lastLaid() {
     return lastLaid;
   }

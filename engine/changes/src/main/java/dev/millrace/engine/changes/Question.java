@@ -122,7 +122,6 @@ final class Question implements Client.Blocker {
     return changesGroups;
   }
 
-  /** Whether this is an XGROUP command. */
   boolean isAboutGroupsAlone() {
     return Words.at(words, 0).equals("xgroup");
   }

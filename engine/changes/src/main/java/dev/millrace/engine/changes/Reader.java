@@ -94,8 +94,8 @@ final class Reader implements AutoCloseable {
 
   /**
    * The time spent reading since the last throttling pause. {@link WritersFirst} computes the next
-   * pause from this time and from {@link #keptBytes}. That field holds how much of the AOF may be
-   * retained for the consumer that was served last.
+   * pause from this time and from {@link #keptBytes}, the AOF retention limit of the consumer
+   * served last.
    */
   private long readNanos;
 

@@ -12,9 +12,9 @@ import java.util.function.DoubleSupplier;
  */
 final class WritersFirst {
   /**
-   * While throttling is on, the change stream may use the total CPU time of all cores divided by
-   * this number. The share is this small because the consumers also need CPU time to process what
-   * they read.
+   * While throttled, the change stream gets 1/N of the CPU time of all cores, where N is this
+   * value. The share is this small because the consumers also need CPU time to process what they
+   * read.
    */
   private static final int PART = 128;
 

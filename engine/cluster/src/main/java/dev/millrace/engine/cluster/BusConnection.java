@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * A cluster bus connection. Splits the input into packets, and stops reading while too many are
  * queued for the executor.
  *
- * <p>Threads: the methods of {@link Connection} any.
+ * <p>Threads: any thread may call the methods of {@link Connection}.
  */
 final class BusConnection implements Connection, DuplexSocket.Receiver {
   /** Receives the connection's events, on the connection's thread. */

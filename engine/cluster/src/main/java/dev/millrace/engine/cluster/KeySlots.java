@@ -122,7 +122,6 @@ final class KeySlots implements SlotFinder {
     }
   }
 
-  /** Whether the request has at least two distinct keys. */
   boolean differ() {
     return differ;
   }

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * {@code shutdown-on-sigterm failover}: sends {@code CLUSTER FAILOVER} to the most advanced replica
- * and waits until it has taken over. The shutdown goes on whatever the outcome.
+ * and waits until it has taken over. The shutdown continues whatever the outcome.
  *
- * <p>Runs on: the signal's thread.
+ * <p>Runs on: the signal handler's thread, or a background thread for the SHUTDOWN command.
  */
 record ShutdownFailover(Cluster cluster, PartContext server) {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownFailover.class);

@@ -50,7 +50,7 @@ public final class RdbSaves {
     this.lastSaveMillis = startMillis;
   }
 
-  /** True while a save is under way. */
+  /** Whether a save is in progress. */
   public boolean isSaving() {
     return saving;
   }
@@ -59,7 +59,6 @@ public final class RdbSaves {
     return failuresInARow == 0;
   }
 
-  /** The number of consecutive failed saves. */
   long failuresInARow() {
     return failuresInARow;
   }

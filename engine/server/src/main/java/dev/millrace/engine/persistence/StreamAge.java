@@ -39,8 +39,8 @@ final class StreamAge {
   }
 
   /**
-   * Returns how long ago the byte at offset {@code reached} was appended. Returns 0 if that offset
-   * is the end of the stream. The offset must not decrease between calls.
+   * Returns how long ago the byte at offset {@code reached} was appended, or 0 if that offset is
+   * the end of the stream. The offset must not decrease between calls.
    */
   long nanosAt(long reached, long nowNanos) {
     if (reached >= end) {

@@ -22,7 +22,9 @@ public final class CommitOffset {
     /** Whether this node is the leader, as far as it knows. */
     boolean leads();
 
-    /** Returns the commit offset, or {@link #NOTHING} unless this node is the confirmed leader. */
+    /**
+     * Returns the commit offset if this node is the confirmed leader, otherwise {@link #NOTHING}.
+     */
     long committed();
 
     /**

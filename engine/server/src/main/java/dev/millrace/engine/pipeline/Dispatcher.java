@@ -234,11 +234,10 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Dispatches another client's command while a slow script is running. The command is refused
-   * unless it is allowed during a script. This call does not propagate the writes that the script
-   * has made so far.
+   * Dispatches another client's command while a slow script is running. Only commands that are
+   * allowed during a script run. The script's writes so far are not propagated.
    *
-   * @param refusal the error for a command that may not run
+   * @param refusal the error for all other commands
    */
   public long dispatchInScript(
       Client client, Request request, long nowMillis, long startNanos, String refusal) {

@@ -87,12 +87,12 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return backlog.appendedOffset();
   }
 
-  /** False when the journal is so far behind that no more may be appended for now. */
+  /** Whether more may be appended now. False while the journal thread is too far behind. */
   public boolean hasRoom() {
     return backlog.hasRoom(1) && takesControl();
   }
 
-  /** False while the ring is too full even for a {@link #control} event. */
+  /** Whether the stream ring has room for a {@link #control} event. */
   public boolean takesControl() {
     return ring.hasRoom();
   }
@@ -167,7 +167,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return restartOffset;
   }
 
-  /** Whether the journal and the feeder have consumed all events. */
+  /** Whether the journal and feeder threads have consumed all events. */
   public boolean isDrained() {
     return ring.flush() && ring.isDrained();
   }

@@ -127,7 +127,6 @@ public final class RequestRing {
     }
   }
 
-  /** The executor's CPU affinity. */
   CoreAffinity affinity() {
     return affinity;
   }

@@ -25,7 +25,7 @@ public final class StopSignals {
   /** Hands a cluster master's slots to a replica, and waits for the outcome. */
   @FunctionalInterface
   public interface Failover {
-    /** Does nothing unless this server is a cluster master. */
+    /** Runs the failover. Has an effect only on a cluster master. */
     void run() throws InterruptedException;
   }
 

@@ -218,8 +218,8 @@ public abstract sealed class ReplyBuffer {
 
   /** A view of memory that is owned elsewhere, such as a block of the replication backlog. */
   private static final class Foreign extends ReplyBuffer {
-    // The garbage collector frees a direct buffer's memory unless the buffer stays reachable (law
-    // L3).
+    // Keeps the direct buffer reachable, so that the garbage collector does not free its memory
+    // (law L3).
     private final @Nullable ByteBuffer owner;
     private final Runnable released;
 

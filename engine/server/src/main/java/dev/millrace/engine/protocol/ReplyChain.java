@@ -194,8 +194,8 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Appends a value from the dataset without copying. Takes ownership of the {@link Loan}, unless a
-   * buffer allocation fails.
+   * Appends a value from the dataset without copying, and takes ownership of the {@link Loan}. If a
+   * buffer allocation fails, the caller keeps ownership.
    */
   final void append(Loan value, int length) {
     ReplyBuffer before = Objects.requireNonNull(tail);

@@ -90,7 +90,10 @@ public final class Request {
     return command;
   }
 
-  /** {@link Memory#hash} of the first key, when the command is known and has one; else 0. */
+  /**
+   * The first key's hash, by {@link CommandLookup#hashing}; 0 if the command is unknown or has no
+   * key.
+   */
   public long keyHash() {
     return keyHash;
   }

@@ -30,7 +30,8 @@ public final class Outbox implements OutputBound {
   public static final long NORMAL_BYTES_MAX = 64L << 20;
 
   /**
-   * The unread output at which a client's commands are paused, unless a hard limit is configured.
+   * A client's commands are paused at this much unread output. Applies only if no hard limit is
+   * configured.
    */
   public static final long UNREAD_BYTES_MAX = 64L << 20;
 

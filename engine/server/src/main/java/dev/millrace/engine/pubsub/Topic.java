@@ -30,7 +30,6 @@ final class Topic {
     return first;
   }
 
-  /** The number of subscribers. */
   int listeners() {
     return listeners;
   }

@@ -44,7 +44,6 @@ final class TopicTable {
     return null;
   }
 
-  /** Returns the topic with this name, creating it if necessary. */
   Topic findOrAdd(long name, int length, long hash) {
     Topic found = find(name, length, hash);
     if (found != null) {
@@ -61,7 +60,7 @@ final class TopicTable {
     return added;
   }
 
-  /** Takes a topic out and frees its name. */
+  /** Removes a topic and frees its name. */
   void remove(Topic topic) {
     int bucket = bucketOf(topic.hash);
     Topic at = head(bucket);

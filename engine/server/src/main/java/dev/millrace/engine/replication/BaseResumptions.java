@@ -27,8 +27,8 @@ final class BaseResumptions {
   /**
    * How a full sync is served.
    *
-   * @param rest the remainder of the snapshot, or null if the replica needs a whole snapshot; the
-   *     caller must close it
+   * @param rest the remainder of the snapshot, which the caller must close; null if the replica
+   *     needs a whole snapshot
    */
   record Answer(ResyncDecision decision, @Nullable BaseFile rest) {}
 

@@ -39,8 +39,8 @@ final class CommandPlaces {
    * Checks that a PSYNC offset is on a command boundary. An offset that is in neither the backlog
    * nor the AOF cannot be checked. It is reported as valid, and the resync policy rejects it later.
    *
-   * @param isBetween receives the result on the executor. It is called before this method returns,
-   *     unless the AOF has to be read.
+   * @param isBetween receives the result on the executor: later if the AOF has to be read,
+   *     otherwise before this method returns
    */
   void check(long offset, DiskLog log, Consumer<Boolean> isBetween) {
     SegmentedLog open = log.isRunning() ? log.require() : null;

@@ -233,8 +233,8 @@ public final class FullSyncs implements Slice {
     if (all.isEmpty() || !keeper.maySendBase()) {
       return false;
     }
-    // Do not reuse the snapshot if the AOF needs repair. Do not reuse it either if the AOF is in
-    // memory, because such a snapshot is freed once it has been sent.
+    // Do not reuse the snapshot if the AOF needs repair or is in memory. An in-memory snapshot is
+    // freed once it has been sent.
     if (log.require().isInMemory() || log.require().checks().needsRepair()) {
       return false;
     }

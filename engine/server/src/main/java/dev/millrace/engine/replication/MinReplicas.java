@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces {@code min-replicas-to-write}. A replica counts as good if it meets two conditions.
- * First, as in Redis, the master has heard from it within {@code min-replicas-max-lag} seconds.
- * Second, the replica has acknowledged every write that is older than the same limit.
+ * Enforces {@code min-replicas-to-write}. As in Redis, a good replica must have contacted the
+ * master within {@code min-replicas-max-lag} seconds. It must also have acknowledged every write
+ * older than that limit.
  *
  * <p>Owned by: executor thread.
  */

@@ -50,8 +50,8 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /** Notified of a sender's progress, on any thread. */
   interface Listener {
     /**
-     * Called when the RDB transfer ends. After a successful transfer the replication stream
-     * follows, unless {@link #endsWithBase} is true.
+     * Called when the RDB transfer ends. The replication stream follows if the transfer succeeded
+     * and {@link #endsWithBase} is false.
      *
      * @param sent false if the replica disconnected or the file could not be read
      */

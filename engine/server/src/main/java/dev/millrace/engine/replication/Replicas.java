@@ -111,9 +111,9 @@ public final class Replicas {
   }
 
   /**
-   * Removes a disconnected replica and marks it absent, unless it has already reconnected.
+   * Removes a disconnected replica. Lists it as absent if it has not reconnected yet.
    *
-   * @param end the end of the stream
+   * @param end the current replication offset
    */
   void detach(Replica replica, long end, long nowMillis) {
     AbsentReplica position = attached.remove(replica) ? replica.position() : null;

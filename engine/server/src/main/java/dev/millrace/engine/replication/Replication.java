@@ -255,7 +255,7 @@ public final class Replication implements Periodic {
     rdbChannels.introduceSecond(main, channelClientId);
   }
 
-  /** Counts a replica as attached; returns its sender, which is not started yet. */
+  /** Registers a replica as attached, and returns its sender, which is not started yet. */
   ReplicaSender attach(Replica replica, Connection connection, long nowMillis) {
     ReplicaSender sender =
         feeds.senderTo(

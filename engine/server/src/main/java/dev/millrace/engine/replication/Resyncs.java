@@ -92,7 +92,9 @@ final class Resyncs {
     partialErrorCount = 0;
   }
 
-  /** PSYNC: {@code asked} is a replication ID or "?", {@code firstByte} counts from 1. */
+  /**
+   * Handles PSYNC. {@code asked} is a replication ID or "?", and {@code firstByte} counts from 1.
+   */
   void psync(Client client, String asked, long firstByte, long nowMillis) {
     Connection connection = begin(client);
     stream.publish();

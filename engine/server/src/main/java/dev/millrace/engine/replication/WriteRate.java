@@ -19,7 +19,7 @@ public final class WriteRate {
   private final long[] millis = new long[SAMPLES];
   private long count;
 
-  /** Records the current value, unless the last sample is less than a second old. */
+  /** Records the current value, at most once a second. */
   public void sample(long offset, long nowMillis) {
     if (count > 0 && nowMillis < millis[back(0)]) {
       restart();

@@ -43,7 +43,6 @@ final class WriteWaits {
       this.offset = client.writtenOffset();
     }
 
-    /** Whether the condition is met. */
     abstract boolean isOver();
 
     /** Replies with the current acknowledgement counts. */
@@ -126,7 +125,7 @@ final class WriteWaits {
   }
 
   /**
-   * WAITAOF.
+   * Implements WAITAOF.
    *
    * @param needsLocal whether a local fsync is required
    * @param wanted the number of replicas that must fsync

@@ -150,8 +150,8 @@ final class TlsDirectives {
   }
 
   /**
-   * Installs reloaded certificates, unless a CONFIG SET or shutdown happened while they were being
-   * read.
+   * Installs reloaded certificates. Discards them instead if a CONFIG SET or a shutdown happened
+   * while they were being read.
    */
   @SuppressWarnings("ReferenceEquality")
   private synchronized void installInPlaceOf(Tls before, Tls renewed, FileVersions versions) {

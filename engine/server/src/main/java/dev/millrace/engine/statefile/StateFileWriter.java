@@ -97,7 +97,10 @@ public final class StateFileWriter {
     write();
   }
 
-  /** Writes unsaved changes, unless a write is in progress or failed less than a second ago. */
+  /**
+   * Writes unsaved changes. Does nothing while a write is in progress, or for a second after a
+   * failed one.
+   */
   public void writeIfDue() {
     if (!isSaved(changes) && retry.isOver(clockMillis.getAsLong())) {
       write();

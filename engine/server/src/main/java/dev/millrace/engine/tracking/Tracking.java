@@ -230,7 +230,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
 
   /**
    * Evicts a bounded number of tracked keys if the table exceeds {@code tracking-table-max-keys}.
-   * One call is enough unless that limit was just lowered.
+   * More calls are needed only after that limit was lowered.
    *
    * @return whether the table is still over the limit
    */

@@ -30,9 +30,8 @@ public final class Transfer implements Runnable {
   private static final int VERIFYING_IS_CHEAPER = 4;
 
   /**
-   * Limits how much the transfer rate limit may slow down the verification of a segment: at most 2
-   * s for 64 MB. The limit is needed because the replica receives nothing while its next segment is
-   * being verified.
+   * Caps the delay that the rate limit adds to verifying a segment: 2 s for 64 MB. The replica
+   * receives nothing while its next segment is being verified.
    */
   private static final long VERIFYING_NANOS_PER_BYTE_MAX = 30;
 
