@@ -12,8 +12,8 @@ import java.util.random.RandomGenerator;
  */
 final class HashMix {
   /**
-   * The keys that the commands use. Most hold hashes; "string" always holds a string, and "rare" is
-   * often absent.
+   * The keys that the commands use. Most hold hashes; "string" is regularly reset to a string, and
+   * "rare" is often absent.
    */
   static final List<String> KEYS = List.of("a", "b", "c", "large", "\0bin\t", "string", "rare");
 

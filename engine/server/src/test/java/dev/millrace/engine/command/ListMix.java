@@ -12,8 +12,8 @@ import java.util.random.RandomGenerator;
  */
 final class ListMix {
   /**
-   * The keys that the commands use. Most hold lists, but "string" always holds a string and "rare"
-   * is often absent.
+   * The keys that the commands use. Most hold lists, but "string" is regularly reset to a string
+   * and "rare" is often absent.
    */
   static final List<String> KEYS = List.of("a", "b", "c", "long", "\0bin\t", "string", "rare");
 

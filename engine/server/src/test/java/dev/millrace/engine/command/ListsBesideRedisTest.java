@@ -54,7 +54,7 @@ class ListsBesideRedisTest {
       new ListMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS / 2);
       new SortMix(both, new SplittableRandom(seed)).run(COMMANDS / 8);
       // Convert the command names to lower case, because the two servers may propagate them in
-      // different case.
+      // different case. LPUSH is left out of the comparison.
       List<List<String>> ours = lower(both.runner().takeStreamArguments());
       List<List<String>> theirs = lower(StreamBesideRedisTest.appendOnlyFile(redis));
       for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {

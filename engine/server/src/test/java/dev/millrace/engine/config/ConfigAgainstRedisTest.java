@@ -309,8 +309,8 @@ class ConfigAgainstRedisTest {
   }
 
   /**
-   * Removes the {@code user} and {@code appendonly} lines, which differ between the servers by
-   * design. For example, Redis appends a line for its default ACL user.
+   * Removes empty lines, and the {@code user} and {@code appendonly} lines, which differ between
+   * the servers by design. For example, Redis appends a line for its default ACL user.
    */
   private static List<String> settled(List<String> lines) {
     return lines.stream()

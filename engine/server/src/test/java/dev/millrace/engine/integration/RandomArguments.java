@@ -29,10 +29,10 @@ final class RandomArguments {
   };
 
   /**
-   * The prefixes of the keys that the generator never swaps for a key of the wrong type, as it
-   * occasionally does with other keys. "lex" keys hold sorted sets with equal scores, and "seq"
-   * keys hold lists. Some commands need exactly such a value. On any other value their replies
-   * would be unordered or random, and could not be compared.
+   * The prefixes of keys that always have the right type; other keys are occasionally swapped for a
+   * key of the wrong type. "lex" keys hold sorted sets with equal scores, and "seq" keys hold
+   * lists. Some commands need exactly such a value. On any other value their replies would be
+   * unordered or random, and could not be compared.
    */
   private static final List<String> ALWAYS_OF_A_KIND = List.of("lex", "seq");
 

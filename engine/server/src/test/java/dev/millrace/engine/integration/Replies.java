@@ -69,7 +69,6 @@ final class Replies {
     return true;
   }
 
-  /** Strips the leading '$' from a bulk string item. Returns other items unchanged. */
   private static String a(String item) {
     return item.startsWith("$") ? item.substring(1) : item;
   }

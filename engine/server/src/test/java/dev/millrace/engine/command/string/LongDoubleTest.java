@@ -79,7 +79,7 @@ class LongDoubleTest {
           case 6 ->
               "0X" + Long.toHexString(random.nextLong()) + "P" + (random.nextInt(33_000) - 16_500);
           case 7 -> {
-            // Generate a number at or just above the midpoint of two representable values. Ties
+            // Generate a number near the limit of the mantissa's precision, to test rounding. Ties
             // round to even.
             String half = Long.toString((1L << 62) + random.nextInt(100)) + "8";
             yield half + (random.nextBoolean() ? ".5" : ".5000000000000000000000000001");

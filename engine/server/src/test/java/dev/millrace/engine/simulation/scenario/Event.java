@@ -6,7 +6,7 @@ package dev.millrace.engine.simulation.scenario;
  */
 enum Event {
   SLOW_DISK,
-  /** A disk operation does not return for a second or more. */
+  /** A disk operation hangs, for up to several seconds. */
   HUNG_DISK,
   BRIEFLY_HUNG_DISK,
   /** Another program has taken most or all of the free space. */

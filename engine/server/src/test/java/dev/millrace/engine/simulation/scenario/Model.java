@@ -93,7 +93,7 @@ final class Model {
 
   /**
    * Records something that was observed on a server at the given replication ID and offset. {@link
-   * #verify} checks it after the run.
+   * #verify} checks it after the run. An offset inside a command or transaction fails immediately.
    *
    * @param what the prefix of the failure message
    */
