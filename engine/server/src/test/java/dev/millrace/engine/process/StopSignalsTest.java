@@ -55,7 +55,7 @@ class StopSignalsTest {
   }
 
   @Test
-  void shouldNotChangeTheOptionsOfAShutdownThatIsUnderWay() {
+  void shouldNotChangeTheOptionsOfAShutdownInProgress() {
     shuttingDown = true;
     signals.end("SIGTERM", Set.of(ShutdownMode.NOSAVE, ShutdownMode.NOW));
     assertThat(requested).containsExactly(Lifecycle.Shutdown.DEFAULT);

@@ -435,7 +435,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldWaitForAFailoverThatIsUnderWay() {
+  void shouldWaitForAFailoverInProgress() {
     failingOver = true;
     shutdown(Shutdown.DEFAULT);
     assertThat(ends).isZero();
