@@ -95,8 +95,8 @@ class BucketFaultsTest {
       case 5 -> master.forgetStream();
       default -> {}
     }
-    // After a failover or restart (events 0 to 4), write at least once. This makes the first
-    // TimeMark of the new master differ from that of the old master.
+    // After a failover or restart (events 0 to 4), write at least once. This makes the new master's
+    // first timestamp record (TimeMark) differ from the old master's.
     master.tick(random.nextInt(event < 5 ? 1 : 0, 4));
   }
 

@@ -61,9 +61,9 @@ public final class FakeS3 implements AutoCloseable {
   private volatile Function<Request, @Nullable Reply> script = _ -> null;
 
   /**
-   * Empty by default. A quotation mark simulates a store that accepts only unquoted ETags. The
-   * server wraps each {@code If-Match} value in this text before comparing it, so a value that is
-   * already quoted no longer matches.
+   * The text that the server wraps around each {@code If-Match} value before comparing it; empty by
+   * default. A quotation mark simulates a store that accepts only unquoted ETags, because an
+   * already quoted value then no longer matches.
    */
   private volatile String quote = "";
 

@@ -27,7 +27,6 @@ final class Incrementer implements Runnable {
     this.increments = increments;
   }
 
-  /** The number of retries. */
   int repeated() {
     return repeated;
   }

@@ -125,7 +125,7 @@ final class LiveGroup implements AutoCloseable {
   }
 
   /**
-   * Waits until there is a leader with at least {@code copies} in-sync replicas. Returns the index
+   * Waits until there is a leader with at least {@code copies} in-sync followers. Returns the index
    * of the leader.
    */
   int awaitLeader(int copies) {

@@ -66,7 +66,10 @@ class LiveGroupTest {
     }
   }
 
-  /** Makes the leader fail for a random duration. {@code round} selects the kind of failure. */
+  /**
+   * Makes the leader fail for a random duration, and returns a description of the failure. {@code
+   * round} selects the kind of failure.
+   */
   private static String fail(LiveGroup group, SplittableRandom random, int round)
       throws IOException, InterruptedException {
     int leader = group.awaitLeader(1);

@@ -32,7 +32,8 @@ final class JsonRunner implements AutoCloseable {
   }
 
   /**
-   * Runs and checks lines of the form {@code command -> reply}. Arguments must not contain spaces.
+   * Runs and checks lines of the form {@code command -> reply}. Commands omit the {@code JSON.}
+   * prefix, and arguments must not contain spaces.
    */
   void play(String transcript) {
     for (String line : transcript.strip().split("\n")) {

@@ -10,8 +10,8 @@ import java.util.Locale;
 
 /**
  * Runs several clients against both Millrace and redis-server. After each command, the replies and
- * push messages of every client must be byte-identical on both servers, except for timestamps and
- * addresses in MONITOR lines.
+ * push messages of every client must be byte-identical on both servers, except for client IDs and
+ * for the timestamps and addresses in MONITOR lines.
  *
  * <p>After each command, every client sends a PING, whose reply marks the end of that client's
  * pending messages. Inside MULTI the PING would be queued, so the comparison waits until the

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A minimal replica that records every byte it receives: the RDB and the replication stream after
- * it. It uses PSYNC or the legacy SYNC, and occasionally acknowledges its offset.
+ * it. It uses PSYNC or the legacy SYNC. After PSYNC, it replies to REPLCONF GETACK with its offset.
  *
  * <p>Threads: a background thread reads; the test's thread queries the results.
  */

@@ -49,8 +49,8 @@ final class ApiObjects {
   /**
    * Finds a Kubernetes object by name.
    *
-   * @param user the referring object, such as the pod that mounts a Secret. Only its namespace is
-   *     searched.
+   * @param user the object that refers to it, such as the pod that mounts a Secret. Only that
+   *     object's namespace is searched.
    */
   <T> Optional<T> find(Class<T> kind, HasMetadata user, String name) {
     String key = user.getMetadata().getNamespace() + "/" + name;

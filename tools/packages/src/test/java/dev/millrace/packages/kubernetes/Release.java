@@ -84,7 +84,7 @@ final class Release {
     helm(Programs.packaged(".tgz"), "upgrade", NAME, "--dry-run=server", "--set-string=" + value);
   }
 
-  /** Waits until a container, such as {@code node-0.server}, has logged a text. */
+  /** Waits until a container, such as {@code node-0.server}, has logged the given text. */
   void awaitLog(String container, String text) throws Exception {
     Path log = cluster.supervisor().log(NAME + "-" + container);
     cluster

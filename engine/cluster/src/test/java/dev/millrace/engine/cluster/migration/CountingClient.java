@@ -35,7 +35,7 @@ final class CountingClient implements Callable<Long> {
     stopped = true;
   }
 
-  /** Returns the number of acknowledged writes. */
+  /** Runs until {@link #stop} is called, and returns the number of acknowledged writes. */
   @Override
   public Long call() {
     long pass = 0;

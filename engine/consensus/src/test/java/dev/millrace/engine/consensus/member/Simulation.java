@@ -27,12 +27,11 @@ final class Simulation {
   final Timeline time = new Timeline();
   final SimulatedVoters voters;
 
-  /** The value of {@code min-replicas-to-write}. */
   int copiesWanted;
 
   /**
    * The index of a node to which clients send only reads, or -1 for none. Scenarios use this to
-   * expose stale reads. A write to the node would wait for its commit, and could thereby hide them.
+   * expose stale reads, which a write could hide because it waits for its commit.
    */
   int onlyReadAt = -1;
 

@@ -49,7 +49,7 @@ final class FakeServer {
     masterHost = "";
   }
 
-  /** Overrides the reply to a command. */
+  /** Makes the server always send this reply to the named command. */
   void answer(String word, Reply reply) {
     answers.put(word, words -> reply);
   }

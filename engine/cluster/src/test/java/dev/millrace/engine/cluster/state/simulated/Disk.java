@@ -4,8 +4,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulated disk that stores nodes.conf. A write may or may not be persisted if it fails, or if
- * the process dies during it.
+ * The simulated disk that stores nodes.conf. If a write fails or the process dies during it, the
+ * new content may or may not be persisted.
  */
 final class Disk {
   private static final int QUICK_MILLIS = 8;

@@ -56,7 +56,11 @@ final class SimulatedImport {
   private long copiedOffset;
   private boolean isOver;
 
-  /** {@code owner} is the target's view of the source node. */
+  /**
+   * Creates an import without starting it.
+   *
+   * @param owner the source node's entry in the target's node table
+   */
   SimulatedImport(
       SimulatedNode source, Node owner, SimulatedNode target, int slot, Shortcut shortcut) {
     this.network = target.network;

@@ -125,10 +125,7 @@ final class Cluster {
     return true;
   }
 
-  /**
-   * Returns whether all Sentinels report the same master, which must be a server other than {@code
-   * lost}.
-   */
+  /** Returns whether all Sentinels report the same master, and that master is not {@code lost}. */
   boolean doesWithout(Machine lost, Group group) {
     for (SimulatedRedis server : group.servers()) {
       if (server != lost && server.replication.isMaster()) {
