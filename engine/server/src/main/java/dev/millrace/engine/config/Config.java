@@ -103,8 +103,8 @@ public final class Config {
   }
 
   /**
-   * Disables persistence and replication for a Sentinel or voter, which has no dataset. Overrides
-   * the configuration file.
+   * Disables persistence and replication if this server is a Sentinel or voter, which has no
+   * dataset. Overrides the configuration file.
    */
   void forgetData() {
     if (!mode.keepsData()) {

@@ -41,8 +41,8 @@ public final class ReplicationSettings {
   public final BooleanDirective replicaServeStaleData;
 
   /**
-   * Millrace only: replication lag in seconds above which a replica is stale. With 0, staleness
-   * depends only on the state of the master link.
+   * Millrace only: a replica counts as stale once it lags by more than this many seconds. With 0,
+   * staleness depends only on the state of the master link.
    */
   public final NumberDirective replicaMaxStaleness;
 
@@ -78,7 +78,8 @@ public final class ReplicationSettings {
   public final NumberDirective replTransferMaxRate;
 
   /**
-   * Millrace only: a replica used as a cache starts empty instead of loading its master's dataset.
+   * Millrace only: whether a replica starts empty instead of loading its master's dataset. Meant
+   * for replicas used as caches.
    */
   public final BooleanDirective replSyncLess;
 

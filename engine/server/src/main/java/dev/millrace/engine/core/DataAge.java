@@ -11,8 +11,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks how old a replica's data can be at most. The age is the time since the replica last had
- * all of its master's writes (decision 0052).
+ * Tracks an upper bound on the age of a replica's data. The age is the time since the replica last
+ * had all of its master's writes (decision 0052).
  *
  * <p>The replica measures the age by taking samples: it reads its monotonic clock, and then asks
  * the master for its replication offset. Suppose it asks at time T and the master replies with

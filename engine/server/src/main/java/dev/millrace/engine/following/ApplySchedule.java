@@ -98,7 +98,6 @@ final class ApplySchedule {
     return true;
   }
 
-  /** The current apply limit. */
   ApplyLimit limit() {
     return new ApplyLimit(until(), untilMillis);
   }

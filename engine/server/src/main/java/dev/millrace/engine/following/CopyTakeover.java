@@ -102,7 +102,7 @@ final class CopyTakeover {
     return ours;
   }
 
-  /** Whether nothing but the journal (the AOF writer) is using the AOF. */
+  /** Whether the AOF is idle, apart from the journal thread that writes it. */
   boolean isLogFree() {
     return !isLogInUse.getAsBoolean();
   }

@@ -197,7 +197,6 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     limitFile.save(schedule.limit(), then);
   }
 
-  /** The current apply limit. */
   ApplyLimit limit() {
     return schedule.limit();
   }

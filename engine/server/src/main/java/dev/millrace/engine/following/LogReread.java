@@ -141,7 +141,7 @@ final class LogReread implements AutoCloseable {
     return chunks.peek();
   }
 
-  /** Marks the given number of bytes as consumed in the chunk returned by {@link #next}. */
+  /** Consumes {@code bytes} bytes of the chunk returned by {@link #next}. */
   void took(int bytes) {
     ByteBuffer chunk = chunks.element();
     chunk.position(chunk.position() + bytes);

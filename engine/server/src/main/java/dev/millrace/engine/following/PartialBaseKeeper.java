@@ -42,7 +42,7 @@ final class PartialBaseKeeper implements AutoCloseable {
   private final Supplier<Path> directory;
   private final BackgroundThread thread;
   private final Semaphore turn = new Semaphore(1);
-  // Written only while holding the "turn" semaphore.
+  // Written only while holding the semaphore.
   private volatile @Nullable Kept kept;
   private @Nullable IOException lastWriteFailure;
 

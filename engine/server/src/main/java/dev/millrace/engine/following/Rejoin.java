@@ -27,8 +27,8 @@ final class Rejoin {
   private final ExecutorCalls executor;
   private final Supplier<ReplicationHistory> history;
   private final Rollback rollback;
-  // "master" is the replication history that the master reported last. "missed" is the target of
-  // the last rollback, if that rollback failed.
+  // The replication history that the master reported last, and the target of the last rollback if
+  // that rollback failed.
   private volatile @Nullable MasterHistory master;
   private volatile @Nullable ForkPoint missed;
 

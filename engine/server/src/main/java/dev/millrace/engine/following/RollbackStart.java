@@ -65,7 +65,6 @@ final class RollbackStart {
     this.takeover = takeover;
   }
 
-  /** Captures the current state. */
   Terms terms() {
     String refusal = refusal();
     return new Terms(
@@ -102,7 +101,7 @@ final class RollbackStart {
     return takeover.beginGoingBack(from, mayReadOld ? Loading.Kind.BESIDE : Loading.Kind.BLOCKING);
   }
 
-  /** Whether nothing but the journal (the AOF writer) is using the AOF. */
+  /** Whether the AOF is idle, apart from the journal thread that writes it. */
   boolean isLogFree() {
     return takeover.isLogFree();
   }

@@ -12,8 +12,8 @@ record BufferBudget(long holdBytes, long closeBytes) {
   private static final long CLOSE_BYTES_MIN = 256L << 20;
 
   /**
-   * The budget is normally capped at {@code maxmemory}. If {@code maxmemory} is below this value,
-   * the budget is capped at this value instead. The machine's memory may limit it further.
+   * The budget is capped at {@code maxmemory} or this value, whichever is larger. The machine's
+   * memory may limit it further.
    */
   private static final long SMALL_SERVER_BYTES = 1L << 30;
 

@@ -246,9 +246,9 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Closes clients, largest first, until the buffers of the others fit in the {@link BufferBudget}.
-   * The largest remaining client does not count toward the budget, because its own limits may allow
-   * it more than the whole budget.
+   * Closes clients, largest first, until the remaining buffers fit in the {@link BufferBudget}. The
+   * largest remaining client is not counted, because its own limits may allow it more than the
+   * whole budget.
    */
   private void evictForBudget() {
     long closeBytes = budget().closeBytes();

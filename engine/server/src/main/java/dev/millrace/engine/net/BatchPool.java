@@ -32,7 +32,7 @@ final class BatchPool {
     return batch;
   }
 
-  /** Returns a batch to the pool. */
+  /** Returns a batch to the pool, or unmaps it if the pool is full. */
   void give(RequestBatch batch) {
     if (bytes >= BYTES_MAX) {
       drop(batch);

@@ -302,8 +302,7 @@ final class Intake implements Endpoint {
 
   void flush() {
     flushPending = false;
-    // Run the afterReplies() actions that have no unsent replies before them. Calling sent(0) does
-    // that.
+    // sent(0) runs the afterReplies() actions that have no unsent replies before them.
     unsent.sent(0);
     link.send();
   }

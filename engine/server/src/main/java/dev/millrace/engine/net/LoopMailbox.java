@@ -98,8 +98,8 @@ final class LoopMailbox {
     if (offering.staysAwake() || !queue.isEmpty()) {
       return Wait.NEVER;
     }
-    // Clear "attended" first, and then check the queue once more. A thread that adds a message
-    // after this check sees the cleared flag and wakes the loop.
+    // Clear the flag first, and then check the queue once more. A thread that adds a message after
+    // this check sees the cleared flag and wakes the loop.
     attended.set(false);
     if (!queue.isEmpty()) {
       return Wait.NEVER;

@@ -26,8 +26,8 @@ final class Polling {
     FOR_REQUEST,
     /**
      * The event loop has stopped busy-polling, and the executor has still not replied. The rest of
-     * the wait also counts as time lost to polling. The reason is that the executor yields its core
-     * while it polls, and may be late because it had to wait to get the core back.
+     * the wait also counts as time lost, because polling may be the cause: a polling executor
+     * yields its core, and may have to wait to get it back.
      */
     REPLY_LATE
   }
@@ -63,7 +63,6 @@ final class Polling {
     }
   }
 
-  /** Whether to keep polling. */
   boolean goesOn(long now) {
     if (state == State.OFF || state == State.REPLY_LATE) {
       return false;

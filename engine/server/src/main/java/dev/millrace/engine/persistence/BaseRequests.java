@@ -50,8 +50,8 @@ public final class BaseRequests implements Slice {
   private static final Set<Cause> FOR_BASE = EnumSet.range(Cause.FIRST_BASE, Cause.FULL_SYNC);
 
   /**
-   * The causes that the server detects by itself. After a failed attempt, requests with these
-   * causes wait before they are retried. A request with any other cause cancels that wait.
+   * The causes that the server detects by itself. After a failed attempt, they are retried only
+   * after a delay. A request with any other cause cancels that delay.
    */
   private static final Set<Cause> AUTOMATIC = EnumSet.range(Cause.FAILURE, Cause.GROWTH);
 

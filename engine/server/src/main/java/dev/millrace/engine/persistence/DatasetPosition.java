@@ -76,8 +76,7 @@ public final class DatasetPosition {
   }
 
   /**
-   * Whether this server is not a delayed replica, and its dataset reflects the whole replication
-   * stream.
+   * Whether the dataset reflects the whole replication stream. Always false on a delayed replica.
    */
   boolean isAtEnd() {
     return mayBeSaved() && !isDelayed();

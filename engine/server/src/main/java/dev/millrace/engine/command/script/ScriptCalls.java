@@ -90,7 +90,10 @@ final class ScriptCalls implements AutoCloseable {
     run = null;
   }
 
-  /** Allows scripts to run normally forbidden introspection commands, for tests. */
+  /**
+   * Allows scripts to run non-blocking server and connection commands despite their NOSCRIPT flag.
+   * For tests.
+   */
   void unrestricted(boolean value) {
     unrestricted = value;
   }

@@ -66,7 +66,6 @@ final class SourceSets {
     return missing > 0;
   }
 
-  /** Whether the first set appears again among the other inputs. */
   boolean hasFirstAgain() {
     for (int i = 1; i < count; i++) {
       if (entries[i] != 0 && entries[i] == entries[0]) {

@@ -47,7 +47,6 @@ final class Sorter {
     this.texts = texts;
   }
 
-  /** Adds an element. */
   void add(Element element) {
     if (size == capacity) {
       grow();

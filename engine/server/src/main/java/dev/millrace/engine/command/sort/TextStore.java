@@ -51,7 +51,6 @@ final class TextStore {
     return base + position;
   }
 
-  /** Truncates the buffer at a position. */
   void cut(long position) {
     used = position;
   }

@@ -50,7 +50,7 @@ final class ReadCommands implements CommandGroup {
   private final StreamId id = new StreamId();
   private final StreamId top = new StreamId();
 
-  // For each requested stream, the ID to read after and the consumer group.
+  // For each requested stream: the ID to read after, and the consumer group.
   private long[] millis = new long[8];
   private long[] sequence = new long[8];
   private long[] group = new long[8];

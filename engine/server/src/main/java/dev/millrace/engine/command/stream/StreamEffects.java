@@ -8,7 +8,10 @@ import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamPending;
 import java.nio.charset.StandardCharsets;
 
-/** Builds the commands that are propagated for consumer group reads and claims. */
+/**
+ * Builds the Redis 7.0 commands that are propagated for consumer group reads, claims, deletions and
+ * trims.
+ */
 final class StreamEffects {
   private static final byte[] XCLAIM = bytes("XCLAIM");
   private static final byte[] XACK = bytes("XACK");

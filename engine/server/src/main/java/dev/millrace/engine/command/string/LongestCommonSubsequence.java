@@ -40,7 +40,6 @@ final class LongestCommonSubsequence implements AutoCloseable {
     this.length = cells == 0 ? 0 : compute();
   }
 
-  /** The subsequence's length. */
   int length() {
     return length;
   }

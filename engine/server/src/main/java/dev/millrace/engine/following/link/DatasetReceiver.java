@@ -107,9 +107,9 @@ final class DatasetReceiver {
     try (MasterLink.Copy copy = resumer.copy(link, point.id(), start)) {
       RdbPayload payload = RdbPayload.announcedBy(from.line(), from, _ -> heard.run());
       try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-        // A payload without a length is compressed; the master always sends the length otherwise.
-        // We cannot detect compression by zstd's magic bytes, because a resumed transfer starts in
-        // the middle of the RDB, where any bytes can occur.
+        // A payload without a length is compressed, because the master always sends the length of
+        // an uncompressed one. We cannot detect compression by zstd's magic bytes: a resumed
+        // transfer starts in the middle of the RDB, where any bytes can occur.
         ReadableByteChannel plain = payload.bytes() < 0 ? decoded : payload;
         copy.receive(new BaseInput(plain, start, this::progressed));
         copy.install();

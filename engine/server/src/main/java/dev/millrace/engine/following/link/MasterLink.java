@@ -61,7 +61,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     /**
      * Reads the RDB up to the end of the channel.
      *
-     * @throws UnloadableCopyException if it is complete but cannot be loaded
+     * @throws UnloadableCopyException if the RDB's content cannot be loaded
      */
     void receive(ReadableByteChannel rdb) throws IOException, InterruptedException;
 

@@ -4,8 +4,8 @@ import dev.millrace.engine.value.ValueFormatException;
 import java.io.IOException;
 
 /**
- * The master's RDB was received completely but cannot be loaded. An immediate retry would most
- * likely fetch the same bytes.
+ * The master's RDB cannot be loaded: it is corrupt, unsupported or too large for memory. An
+ * immediate retry would most likely fetch the same bytes.
  */
 public final class UnloadableCopyException extends IOException {
   /** Creates the exception; the message states the error and its position in the RDB. */

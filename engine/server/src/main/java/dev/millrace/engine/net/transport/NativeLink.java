@@ -59,8 +59,7 @@ abstract class NativeLink extends SocketLink {
 
   final void closeDescriptor() {
     if (lent) {
-      // Shut down explicitly, because the duplicate from lendDescriptor() would keep the connection
-      // open.
+      // Shut down explicitly, because the duplicate descriptor would keep the connection open.
       shutdown(Linux.SHUT_RDWR);
     }
     driver.closeDescriptor(this);
