@@ -24,7 +24,7 @@ final class BackgroundSync {
   private final AtomicBoolean retirementWanted = new AtomicBoolean();
   private final ReentrantLock working = new ReentrantLock();
 
-  // Guarded by working.
+  // Guarded by cycleLock.
   private boolean closed;
 
   private volatile @Nullable Throwable failure;

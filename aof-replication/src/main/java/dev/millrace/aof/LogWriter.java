@@ -86,9 +86,8 @@ public final class LogWriter {
   }
 
   /**
-   * Whether a segment has been flagged as unsafe for stock Redis since the last {@link
-   * #raiseBarrier}, which must then run again. A segment is unsafe if Redis would apply it to the
-   * wrong database.
+   * Whether {@link #raiseBarrier} must run again. That is the case if, since its last run, a
+   * segment was flagged as one that stock Redis would apply to the wrong database.
    */
   boolean isMisreadNew() {
     return barrierMisread != log.stockBarrier().misread();

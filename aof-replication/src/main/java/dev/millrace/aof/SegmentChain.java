@@ -100,8 +100,8 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
   }
 
   /**
-   * Creates an empty first segment, for a directory that has a base snapshot but neither segments
-   * nor a manifest.
+   * Creates an empty first segment if no segment follows the base snapshot. Throws if later
+   * segments exist, because the first one is then missing.
    */
   private static Link firstAfterBase(SegmentStore store, long from, List<Link> needed)
       throws IOException {

@@ -175,12 +175,12 @@ public final class SegmentedLog implements AutoCloseable {
     return segments.open().start();
   }
 
-  /** Offset up to which the stream is written and readable. Never decreases. Any thread. */
+  /** Offset up to which the stream is written. Only replacing the AOF lowers it. Any thread. */
   public long writtenOffset() {
     return written;
   }
 
-  /** Offset up to which the stream is fsynced. Never decreases. Any thread. */
+  /** Offset up to which the stream is fsynced. Only replacing the AOF lowers it. Any thread. */
   public long durableOffset() {
     return durable;
   }

@@ -28,8 +28,8 @@ public final class Pace implements SequenceBarrier {
 
   /**
    * Whether an idle consumer should sleep for {@code napNanos} and poll again, before it waits for
-   * a wake-up. True if the wait for the last event was shorter than that. With rarer events, the
-   * poll would find nothing, and the thread would have woken in vain.
+   * a wake-up. True if the last event arrived within that time. With rarer events, the poll would
+   * find nothing.
    */
   private boolean isNapWorthwhile = true;
 

@@ -107,7 +107,6 @@ public final class DirectoryLock implements AutoCloseable {
     return lock;
   }
 
-  /** Takes the lock if it is free. */
   private boolean isTaken() throws IOException {
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       LockFile opened = Volume.of(path).createLockFile(path);

@@ -39,8 +39,8 @@ final class CheckpointThinning {
     List<LedgerRecord> kept = new ArrayList<>(records.size());
     LedgerRecord.Checkpoint last = null;
     int lastIndex = 0;
-    // A checkpoint covers the writes since the preceding checkpoint. This is the time at which that
-    // period began for the most recently kept checkpoint.
+    // When the period covered by the last kept checkpoint began, which is the time of the
+    // checkpoint before it.
     long since = oldest.millis();
     for (LedgerRecord record : records) {
       if (record instanceof LedgerRecord.Checkpoint next) {

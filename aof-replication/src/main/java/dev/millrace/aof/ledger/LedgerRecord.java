@@ -100,7 +100,8 @@ public sealed interface LedgerRecord {
   record ResyncEnded(long millis, ResyncEnd end) implements LedgerRecord {}
 
   /**
-   * A torn tail was truncated, invalidating the checkpoints past the new end.
+   * The AOF was truncated, by recovery, a rollback or the operator. Invalidates the checkpoints
+   * past the new end.
    *
    * @param segment start offset of the segment
    * @param offset the new end of the AOF
@@ -108,7 +109,10 @@ public sealed interface LedgerRecord {
    */
   record Cut(long segment, long offset, long lostBytes, long millis) implements LedgerRecord {}
 
-  /** The AOF was replaced at this offset, as in a full sync. Invalidates all earlier records. */
+  /**
+   * The AOF was replaced at this offset, as in a full sync. Invalidates all earlier records except
+   * those of resyncs.
+   */
   record Restarted(long offset, long millis) implements LedgerRecord {}
 
   /**

@@ -11,7 +11,10 @@ public enum RetentionLimit {
   /** A segment is older than the retention time. */
   TIME("aof-retention-time", "its segment has expired"),
 
-  /** The AOF would take more than half of the free disk space. This limit is not configurable. */
+  /**
+   * The files that a restart does not need take more disk space than remains free. This limit is
+   * not configurable.
+   */
   VOLUME("", "its segment was deleted for lack of free space on the volume"),
 
   /**

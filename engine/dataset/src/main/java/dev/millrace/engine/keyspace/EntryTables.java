@@ -239,7 +239,6 @@ class EntryTables implements AutoCloseable {
     return false;
   }
 
-  /** The number of entries visible to clients. */
   long shown() {
     return size();
   }

@@ -42,7 +42,7 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
     }
   }
 
-  /** Makes a key object. */
+  /** Creates key objects. */
   @FunctionalInterface
   public interface Maker<K> {
     /** Takes the same arguments as the {@link Key} constructor. */

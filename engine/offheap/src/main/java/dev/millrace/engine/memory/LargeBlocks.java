@@ -5,9 +5,9 @@ import static dev.millrace.engine.memory.Memory.rawPutLong;
 
 /**
  * Allocates the blocks that are too large for a slab. Blocks of up to 8 MiB share mappings, because
- * Linux limits the number of mappings. Each such block gets a slot ("place") in {@link
- * SharedRegions}. Larger blocks get a mapping of their own, as do hash tables of at least one huge
- * page. Such a mapping grows by mremap, without copying.
+ * Linux limits the number of mappings. Each such block gets a slot in {@link SharedRegions}. Larger
+ * blocks get a mapping of their own, as do hash tables of at least one huge page. Such a mapping
+ * grows by mremap, without copying.
  *
  * <p>Freed memory returns to the OS, except for a few small slots that are kept for reuse, one of
  * each size. Each block has this header, shown with byte offsets:

@@ -9,8 +9,8 @@ import java.util.Arrays;
 
 /**
  * Packs many large blocks into each mapping, because Linux limits a process to about 65,000
- * mappings. Each block gets a slot ("place") of address space. Only touched pages use memory, so a
- * slot may be much larger than its block, which can then grow in place.
+ * mappings. Each block gets a slot of address space. Only touched pages use memory, so a slot may
+ * be much larger than its block, which can then grow in place.
  *
  * <pre>
  * region (64 MiB, aligned) = [slot 0: the header] [slot 1] [slot 2] ...
@@ -29,7 +29,6 @@ import java.util.Arrays;
  * <p>Owned by: the thread of its allocator.
  */
 final class SharedRegions {
-  /** The largest slot size. */
   static final long PLACE_BYTES_MAX = 8L << 20;
 
   private static final long PLACE_BYTES_MIN = SlabHeap.SLAB_BYTES;

@@ -14,6 +14,6 @@ public interface Walk {
    */
   boolean advance(int effort);
 
-  /** Ends the walk early: nothing is emitted any more. */
+  /** Ends the snapshot early. Nothing more is emitted. */
   void cancel();
 }
