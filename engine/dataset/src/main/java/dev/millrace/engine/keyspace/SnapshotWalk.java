@@ -58,7 +58,7 @@ public final class SnapshotWalk {
   }
 
   /**
-   * Walks up to {@code buckets} buckets, or for about {@code budgetNanos} if that ends first.
+   * Scans up to {@code buckets} buckets, but stops after about {@code budgetNanos}.
    *
    * @return whether more remains
    */
@@ -74,7 +74,9 @@ public final class SnapshotWalk {
     return !finished;
   }
 
-  /** Ends the walk early; nothing more is emitted. Without effect on a finished walk. */
+  /**
+   * Ends the walk early; nothing more is emitted. Does nothing if the walk has already finished.
+   */
   public void cancel() {
     if (finished) {
       return;

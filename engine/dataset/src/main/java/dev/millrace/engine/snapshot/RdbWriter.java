@@ -40,7 +40,7 @@ public final class RdbWriter implements AutoCloseable {
     this.checksum = checksum;
   }
 
-  /** Number of bytes written so far, those still in the buffer included. */
+  /** Number of bytes written so far, including those still in the buffer. */
   public long bytes() {
     return out.bytes();
   }

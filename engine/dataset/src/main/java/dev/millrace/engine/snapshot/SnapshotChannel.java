@@ -33,9 +33,10 @@ public final class SnapshotChannel {
 
   private static final long NAP_NANOS = 1_000_000_000L;
 
-  // The queue sizes at which isBehind(), isCrowded() and isPressed() become true, as multiples of
-  // softBytes. An activity that pauses at one threshold may overshoot it. The thresholds are far
-  // apart, so that the overshoot cannot reach the next one.
+  // The queue sizes at which the rate limit is suspended, background deletion pauses, and chunks
+  // spill to a scratch file, as multiples of softBytes. An activity that pauses at one threshold
+  // may overshoot it. The thresholds are far apart, so that the overshoot cannot reach the next
+  // one.
   private static final int BEHIND_FACTOR = 2;
   private static final int CROWDED_FACTOR = 3;
   private static final int PRESSED_FACTOR = 4;

@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the producer stage of a two-stage pipeline on a background thread. A fixed set of buffers
- * ("holders") circulates between the stages, which limits how far ahead the producer can run (law
- * L7).
+ * circulates between the stages, which limits how far ahead the producer can run (law L7).
  *
  * <p>Owned by: the consumer thread; the background thread runs until {@link #close} returns.
  *

@@ -113,8 +113,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * Sets a listener that runs whenever the result of {@link #isOpen} may have changed. That method
-   * tells whether new clients can run commands without authenticating.
+   * Sets a listener that runs whenever authentication may have become required or optional for new
+   * clients ({@link #isOpen}).
    */
   public void onOpennessChange(Runnable listener) {
     this.onOpenness = listener;

@@ -55,8 +55,8 @@ final class CommandSet {
   }
 
   /**
-   * Returns the values of the first argument that make a denied command allowed. For example, after
-   * the rule {@code +select|0}, the result for SELECT contains "0".
+   * Returns the first arguments with which an otherwise denied command is allowed. After the rule
+   * {@code +select|0}, the result for SELECT contains "0".
    */
   List<String> firstArguments(Command command) {
     return firstArguments.getOrDefault(command.number(), List.of());

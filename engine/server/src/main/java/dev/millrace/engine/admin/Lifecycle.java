@@ -31,7 +31,7 @@ public interface Lifecycle {
    */
   void shutdown(Shutdown how, Consumer<String> failed);
 
-  /** Whether a shutdown is under way. */
+  /** Whether a shutdown is in progress. */
   boolean isShuttingDown();
 
   /** Aborts a pending shutdown; returns false if there is none. */

@@ -52,7 +52,7 @@ public final class PersistenceCommands implements CommandGroup {
   /**
    * Creates the commands.
    *
-   * @param cluster null unless this server is a cluster node
+   * @param cluster null outside cluster mode
    */
   public PersistenceCommands(
       Persistence persistence,

@@ -178,8 +178,8 @@ public final class Call {
   }
 
   /**
-   * Returns the server's wall clock time, for use in timeouts. It equals {@link #nowMillis} unless
-   * synchronous replication (voters) is in use.
+   * Returns the server's wall clock time, for use in timeouts. It can differ from {@link
+   * #nowMillis} only with synchronous replication (voters).
    */
   public long serverMillis() {
     return nowMillis;

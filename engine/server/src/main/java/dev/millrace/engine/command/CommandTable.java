@@ -72,9 +72,7 @@ public final class CommandTable implements CommandLookup {
     return hashing;
   }
 
-  /**
-   * Registers a command, unless it is unavailable in this server mode. Call only during startup.
-   */
+  /** Registers a command if it is available in this server mode. Call only during startup. */
   public void add(Command.Builder declaration) {
     if (!version.isRedis70()) {
       LaterDeclarations.update(declaration);

@@ -22,7 +22,7 @@ public final class MemberPlace implements Tree.Target {
     end = -1;
   }
 
-  /** Places this bound at the end of the set, after all members. */
+  /** Sets the bound after all members. */
   public void end() {
     end = 1;
   }

@@ -112,10 +112,7 @@ final class IdTree {
     return cursor.next() ? cursor.item() : 0;
   }
 
-  /**
-   * Moves the cursor back by one block and returns that block, or 0 if there is none. Requires that
-   * the tree has not changed since the cursor was positioned.
-   */
+  /** The block before the last one returned, or 0. The tree must not have changed in between. */
   long previous() {
     return cursor.previous() ? cursor.item() : 0;
   }

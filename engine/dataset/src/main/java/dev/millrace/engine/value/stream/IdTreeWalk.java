@@ -9,8 +9,7 @@ import dev.millrace.engine.value.ValueSink;
 
 /**
  * Saves the blocks of an {@link IdTree} in ID order, as they were when the save began, while
- * commands keep changing the tree. A block is <em>owed</em> if it belongs to the snapshot and has
- * not been saved yet.
+ * commands keep changing the tree.
  *
  * <p>A command may add, change or remove a block before the iteration reaches it. This class then
  * records a <em>note</em> with the block's ID and the address of its original content. The address
@@ -178,7 +177,7 @@ final class IdTreeWalk implements Walk {
       }
       // Normally, each block is appended directly after the previous one. But if this ID was
       // skipped, saveNow() may already have written a block that belongs in between. The next block
-      // then needs its own sort key, which place() sets.
+      // then needs its own sort key.
       placed = owed != 0;
       left -= owed == 0 ? NOTE_BYTES : memory.accountedBytesOf(owed);
       pass(noted ? note : block);

@@ -37,7 +37,9 @@ public interface PersistenceStatus {
   /** Number of keys loaded from the most recently loaded file. */
   long lastLoadKeys();
 
-  /** Number of expired keys skipped during the last load. */
+  /**
+   * Number of keys that had already expired at the last load, whether they were skipped or kept.
+   */
   long lastLoadKeysExpired();
 
   /** Number of RDB saves since startup. */

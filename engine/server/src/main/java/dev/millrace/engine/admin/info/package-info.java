@@ -1,6 +1,6 @@
 /**
  * {@code INFO}: its sections, and the status interfaces through which other packages supply the
- * figures.
+ * values.
  */
 @NullMarked
 package dev.millrace.engine.admin.info;

@@ -32,10 +32,7 @@ final class FieldOptions {
   /** The field condition: {@code fnx}, {@code fxx} or empty. */
   String condition = "";
 
-  /**
-   * The expiry time in Unix milliseconds. It is {@link #UNSAID} if no expiry option was given, and
-   * {@link #WORD} for KEEPTTL or PERSIST.
-   */
+  /** The expiry time in Unix milliseconds, {@link #UNSAID} or {@link #WORD}. */
   long expiry;
 
   /** Index of the first field. */
