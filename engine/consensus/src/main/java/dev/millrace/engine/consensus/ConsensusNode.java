@@ -272,8 +272,8 @@ final class ConsensusNode
   }
 
   /**
-   * Rejects a PUBLISH from a client that may mistake this node for the leader. Such a message might
-   * never reach its subscribers. Clients that cannot have been misled may publish on any node.
+   * Rejects a PUBLISH from a client that may mistake this node for the leader, because the message
+   * might never reach its subscribers. Other clients may publish on any node.
    */
   void requireAudience(Client client) {
     Member present = member;

@@ -36,9 +36,8 @@ final class Commit {
   }
 
   /**
-   * Whether the path matches the same value more than once. This is allowed only for a command from
-   * valkey-json, which changes such a value once. For any other command, this method throws an
-   * error instead of returning true.
+   * Whether the path matches the same value more than once. Only a write replicated from
+   * valkey-json may do so, and it changes that value once. Any other such write throws.
    */
   boolean hasRepeatedMatches() {
     for (int rank = 1; rank < sorted.count(); rank++) {

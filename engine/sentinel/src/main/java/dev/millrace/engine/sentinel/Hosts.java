@@ -30,7 +30,10 @@ final class Hosts {
     this.sentinel = executor;
   }
 
-  /** Returns the cached address. On a miss, starts a lookup for later calls. */
+  /**
+   * Returns the cached address. On a miss, starts a lookup for later calls and returns an empty
+   * string. While lookups are still blocking, at startup, it returns the result instead.
+   */
   String addressOf(String host) {
     if (isAddress(host)) {
       return host;

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * Decides who may read the metrics and the status page.
  *
  * @param boundHost the value of {@code http-bind}
- * @param password the present {@code http-password}; empty for none
+ * @param password the current {@code http-password}; empty for none
  */
 record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
   /** Returns the error response if the request is denied; empty if it is allowed. */

@@ -22,9 +22,8 @@ final class Leftovers {
   private final Executor executor;
 
   /**
-   * Before it deletes a slot's leftover keys, this node asks for confirmation that the owner will
-   * keep the slot. This set holds the slots that it has asked about. Once confirmed, a slot is also
-   * added to {@link #certain}.
+   * The slots for which this node has asked for confirmation that the owner will keep them. Once
+   * confirmed, a slot is also added to {@link #certain}, and its leftover keys may be deleted.
    */
   private final BitSet asked = new BitSet();
 

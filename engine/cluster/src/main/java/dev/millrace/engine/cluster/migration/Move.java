@@ -34,9 +34,8 @@ final class Move implements Runnable {
   private static final long CLAIM_MILLIS = PAUSE_MILLIS / 2;
 
   /**
-   * The limit for a catch-up test. This node reads the source's current offset, and times how long
-   * it takes to reach that offset. It requests the write pause only if it was this fast, so that
-   * the pause will be short.
+   * This node requests the write pause only if it can reach the source's current offset within this
+   * time, so that the pause will be short.
    */
   private static final long CLOSE_MILLIS = 20;
 

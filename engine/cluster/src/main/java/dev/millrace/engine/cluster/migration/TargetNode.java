@@ -39,9 +39,8 @@ final class TargetNode {
   private final Copies copies;
   private volatile JsonDialect sourceDialect = JsonDialect.UNKNOWN;
 
-  // Executor thread only. 'whole' is true if the source's RDB and all later writes were applied.
-  // 'claimed' is true once this node has announced that it owns the slots. 'over' is true once the
-  // migration has ended.
+  // Executor thread only. In order: the source's RDB and all later writes were applied; this node
+  // has announced that it owns the slots; the migration has ended.
   private boolean whole;
   private boolean claimed;
   private boolean over;

@@ -21,7 +21,6 @@ public final class Link {
     }
   }
 
-  /** The number of PINGs sent on this link; {@code answers} counts the PONGs. */
   long questions;
 
   long answers;

@@ -33,7 +33,6 @@ final class Roles {
     this.handover = handover;
   }
 
-  /** Marks a node as a master. */
   void isMaster(Node node) {
     if (node.isMaster()) {
       return;

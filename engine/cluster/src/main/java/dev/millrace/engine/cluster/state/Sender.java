@@ -125,7 +125,6 @@ final class Sender {
     }
   }
 
-  /** Broadcasts FAIL for a node. */
   void failed(Node node) {
     toAll(PacketType.FAIL, new Body.Failure(node.id()), false);
   }

@@ -3,7 +3,7 @@ package dev.millrace.engine.cluster.state;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Profile;
 
-/** The current values of the cluster directives. Each method is named after its directive. */
+/** The current values of the cluster directives. Most methods are named after their directive. */
 public interface Settings {
   /** How long a node may be silent, in milliseconds. */
   long nodeTimeout();

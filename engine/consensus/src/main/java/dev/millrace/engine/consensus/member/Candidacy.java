@@ -111,9 +111,9 @@ final class Candidacy {
   }
 
   /**
-   * Answers a {@link RollCall}, in which a restarted peer asks for this node's offset. Returns the
-   * proposal that reports the offset, or null if there is nothing to report. Only non-candidates
-   * need this method, because a candidate reports its offset anyway.
+   * Returns the proposal that reports this node's offset if a restarted peer has asked for it in a
+   * {@link RollCall}, else null. Only non-candidates need this method, because a candidate reports
+   * its offset anyway.
    */
   @Nullable Proposal answerRollCall(Group known) {
     boolean isCalled =

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * set. It stops only after the voters have removed the node. So every electable node has every
  * acknowledged write.
  *
- * <p>The leader regularly appends an ACK request (a "mark") to the replication stream. By fsyncing
- * that request, a follower grants a lease: it promises not to replace the leader for a while. The
- * lease starts at the time the request was sent. The follower states the length in its handshake.
+ * <p>The leader regularly appends an ACK request to the replication stream. By fsyncing that
+ * request, a follower grants a lease: it promises not to replace the leader for a while. The lease
+ * starts at the time the request was sent. The follower states the length in its handshake.
  *
  * <p>The leader needs a lease from every member. Otherwise another node may be the leader, and
  * local reads may be stale. A follower whose disk stalls cannot renew its lease, and is removed as

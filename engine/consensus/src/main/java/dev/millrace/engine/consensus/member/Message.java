@@ -21,7 +21,7 @@ public sealed interface Message {
    * @param leader the name of the expected leader
    * @param leaseMillis the lease length: after each contact, the follower will not replace the
    *     leader for this long
-   * @param committed the highest commit offset known to the follower
+   * @param committed the commit offset when the follower last stepped down as leader
    * @param profile the follower's properties; the other followers need them too, so they also
    *     receive this message
    */
