@@ -57,8 +57,8 @@ final class MemoryStore implements SegmentStore {
   }
 
   /**
-   * A change to a file. It writes the bytes at the position. If the bytes are null, it truncates
-   * the file at the position instead.
+   * A change to a file: a write of the bytes at the position or, if they are null, a truncation
+   * there.
    */
   private static final class Write {
     private final int position;

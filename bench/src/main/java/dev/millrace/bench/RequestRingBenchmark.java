@@ -81,7 +81,7 @@ public class RequestRingBenchmark {
       return arrivals.await(offered);
     }
 
-    /** Ends the consumer. */
+    /** Stops the consumer. */
     @TearDown
     public void stop() throws InterruptedException {
       stopped = true;
@@ -140,7 +140,7 @@ public class RequestRingBenchmark {
       return arrivals.await(offered);
     }
 
-    /** Ends the consumer. */
+    /** Stops the consumer. */
     @TearDown
     public void stop() throws InterruptedException {
       queue.put(END);

@@ -12,10 +12,8 @@ import java.util.function.LongFunction;
  * values.
  */
 final class Requests {
-  /** Bytes of a key. */
   static final int KEY_BYTES = 16;
 
-  /** Bytes of a value. */
   static final int VALUE_BYTES = 64;
 
   private static final String VALUE = "x".repeat(VALUE_BYTES);

@@ -86,7 +86,7 @@ public class StreamRingBenchmark {
     return arrivals.await(offset);
   }
 
-  /** Ends the consumer. */
+  /** Stops the consumer. */
   @TearDown
   public void stop() {
     ring.close();

@@ -5,7 +5,10 @@ import java.util.stream.DoubleStream;
 
 /** The median and interquartile range of a set of values. */
 public record Quartiles(double lower, double median, double upper) {
-  /** Requires at least one value. A quartile that falls between two values is interpolated. */
+  /**
+   * Computes the quartiles of at least one value. A quartile that falls between two values is
+   * interpolated.
+   */
   public static Quartiles of(DoubleStream values) {
     double[] sorted = values.sorted().toArray();
     return new Quartiles(at(sorted, 0.25), at(sorted, 0.5), at(sorted, 0.75));

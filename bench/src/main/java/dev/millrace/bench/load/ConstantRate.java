@@ -120,7 +120,7 @@ public final class ConstantRate {
                 send(clients, most, start, 1e9 / perSecond, ended);
                 return null;
               } finally {
-                selector.wakeup(); // the receiver may have no reply left to wake it
+                selector.wakeup(); // wake the receiver, in case no more replies arrive
               }
             });
         long total = receive(selector, clients, micros, sender);

@@ -32,8 +32,7 @@ enum LargeValue {
 
   /**
    * The number of items that {@link #fill} adds to a Bloom filter per {@link #ELEMENT_BYTES} of
-   * filter size. That is one item per 500 bytes, which is enough to touch every memory page of the
-   * filter.
+   * filter size. One item per 500 bytes is enough to touch every memory page of the filter.
    */
   private static final int BLOOM_ITEMS_PER_ELEMENT = 2;
 

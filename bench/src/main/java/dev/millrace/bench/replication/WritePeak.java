@@ -29,9 +29,8 @@ final class WritePeak implements AutoCloseable {
   private static final int HISTOGRAM_DIGITS = 3;
 
   /**
-   * When the server is killed, each client records a latency for its scheduled requests that got no
-   * reply. At very high request rates that would take too long, so the client samples requests that
-   * are at least this far apart.
+   * The smallest gap between the unanswered requests whose latency is recorded when the server is
+   * killed. At very high rates, recording every one would take too long.
    */
   private static final long UNANSWERED_INTERVAL_NANOS_MIN = 1_000_000;
 

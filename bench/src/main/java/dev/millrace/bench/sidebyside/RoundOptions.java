@@ -85,9 +85,9 @@ final class RoundOptions {
   }
 
   /**
-   * Returns the number of the round after which the servers are next stopped. The benchmark starts
-   * the servers several times, and splits the rounds evenly among those starts. With 28 rounds and
-   * 2 starts, this returns 14 for the first start and 28 for the second.
+   * Returns how many rounds must be done by the end of the given start of the servers. The rounds
+   * are split evenly: with 28 rounds and 2 starts, this is 14 for the first start and 28 for the
+   * second.
    */
   int roundsUntil(int start, Workload workload) {
     return requireNonNullElse(rounds, workload.needsLongRuns() ? ROUNDS / 2 : ROUNDS)

@@ -29,7 +29,6 @@ final class OwnedKeys implements AutoCloseable {
   private final List<Shard> shards = new ArrayList<>();
   private final MigratedKeys migrated = new MigratedKeys(moves);
 
-  /** Loads the selected keys. */
   void load(List<RestorePoint> points, KeySelection selection) throws IOException {
     readMoves(points);
     decide(selection);

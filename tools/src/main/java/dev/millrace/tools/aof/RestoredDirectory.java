@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * a ledger, because it needs its master's ID for a partial resync.
  */
 final class RestoredDirectory {
-  /** Keys that the restored dataset must not have. */
+  /** Keys to delete from the restored dataset. */
   @FunctionalInterface
   interface LeftOut {
     void forEach(PastKeys.Reader reader) throws IOException;

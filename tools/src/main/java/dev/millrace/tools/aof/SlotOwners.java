@@ -33,8 +33,8 @@ final class SlotOwners {
     if (!owners.isEmpty()) {
       return owners;
     }
-    // Only shards that do not own the slot have keys in it. If one of them had finished importing
-    // the slot, use its keys. They equal the keys that the previous owner served.
+    // No shard that has keys in the slot owns it. If one of them had finished importing the slot,
+    // use its keys: they equal the keys that the previous owner served.
     if (shards.stream().anyMatch(shard -> shard.isFinalCopy(slot))) {
       return holders.stream().filter(holder -> holder.isFinalCopy(slot)).toList();
     }

@@ -45,9 +45,9 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Returns a message for each break in the backup's history, up to the given branch. A break has
-   * one of two causes. Either an unrelated dataset replaced the data, for example after a restore
-   * or a restart without data. Or the master went back to an earlier offset.
+   * Returns a message for each break in the backup's history, up to the given branch. At a break,
+   * either the master went back to an earlier offset, or an unrelated dataset replaced the data, as
+   * after a restore or a restart without data.
    */
   public List<String> replacementsUpTo(Branch last) throws IOException {
     List<String> lines = new ArrayList<>();

@@ -129,9 +129,9 @@ final class ClusterShards {
   }
 
   /**
-   * Whether a shard that has just lost its slots gave them away by migration. The alternative is
-   * that the shard failed. A migration is assumed if all of the shard's nodes are up and the
-   * previous {@link #update} was recent.
+   * Whether a shard that has just lost its slots migrated them away, rather than failed. A
+   * migration is assumed if all of the shard's nodes are up and the previous {@link #update} was
+   * recent.
    */
   private boolean hasHandedOver(Shard shard, List<Node> nodes, long nowMillis) {
     return nowMillis - updatedMillis <= WATCHED_MILLIS_MAX
@@ -140,9 +140,8 @@ final class ClusterShards {
 
   /**
    * Returns the last time at which the shard list was known to be complete, or 0 if it never was.
-   * Normally this is the time of the previous {@link #update}. Right after a restart there is none,
-   * so this looks at when each current shard's backup ends, and returns the earliest of those
-   * times.
+   * That is the time of the previous {@link #update} or, right after a restart, the earliest time
+   * at which a current shard's backup ends.
    */
   private long lastSeenMillis(List<Shard> shards) throws IOException {
     if (updatedMillis != 0) {

@@ -52,8 +52,8 @@ final class RetentionOptions {
   }
 
   /**
-   * Whether to take a new base snapshot. One is due if the last snapshot is too old. One is also
-   * due if the stream has grown so much that replaying it would cost more than loading a snapshot.
+   * Whether to take a new base snapshot: the last one is too old, or replaying the stream since
+   * then would cost more than loading a snapshot. None is due if nothing was written.
    */
   boolean isBaseDue(long baseBytes, long baseAgeMillis, long streamBytes) {
     long ageMax =

@@ -178,12 +178,9 @@ final class ShardBackup {
   }
 
   /**
-   * Throws if the master has just become a replica. It does so only for the first few connection
-   * attempts, which gives the backup time to find the new master.
-   *
-   * <p>The backup should not replicate from the old master, because that server receives the new
-   * master's first writes late. The backup would record those writes with timestamps that are too
-   * late.
+   * Throws for the first few connection attempts after the master has become a replica, which gives
+   * the backup time to find the new master. The old master receives the new master's first writes
+   * late, so following it would give those writes late timestamps.
    */
   private void refuseIfJustDemoted(RespConnection server) throws IOException {
     if (!server.info("replication").text("role").equals("slave")) {

@@ -57,7 +57,7 @@ public final class CompareCommand implements Callable<Integer> {
       description = "Timeout for each reply (default: ${DEFAULT-VALUE}).")
   private int timeoutSeconds = 300;
 
-  /** Prints what it finds to {@code out}. */
+  /** Creates the command, which prints to {@code out}. */
   public CompareCommand(PrintWriter out) {
     this.out = out;
   }

@@ -263,7 +263,6 @@ final class Demo {
     }
   }
 
-  /** Waits for the empty replica's initial full sync. */
   private void follow(RespConnection toMaster, RespConnection toReplica)
       throws IOException, InterruptedException {
     long began = System.nanoTime();

@@ -2,7 +2,7 @@ package dev.millrace.tools.resp;
 
 import java.io.IOException;
 
-/** A server answered with an error. Immutable. */
+/** An error reply from a server. Immutable. */
 public final class ErrorReply extends IOException {
   private static final long serialVersionUID = 1;
 

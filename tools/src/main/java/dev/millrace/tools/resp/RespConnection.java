@@ -66,7 +66,7 @@ public final class RespConnection implements AutoCloseable {
             ReplyLimits.LARGE);
   }
 
-  /** Sends one command and gives its reply: a status, a number or a string, as text. */
+  /** Sends one command and returns its reply (a status, a number or a string) as text. */
   public String ask(String... words) throws IOException {
     send(words);
     return reply();

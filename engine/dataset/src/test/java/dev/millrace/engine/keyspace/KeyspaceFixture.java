@@ -139,7 +139,6 @@ final class KeyspaceFixture implements AutoCloseable {
     return entry == 0 ? null : string(entry);
   }
 
-  /** Makes the watcher WATCH a key. */
   void watch(Watches watches, Watcher who, int db, String key) {
     long hash = hash(key);
     watches.watch(who, db(db), stage(0, key), key.length(), hash);
