@@ -9,6 +9,7 @@ import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.transaction.TransactionRunner;
 import dev.millrace.engine.protocol.Request;
+import java.util.Objects;
 
 /**
  * Implements EXEC by running the queued commands atomically. Runs nothing if a command was rejected
@@ -72,12 +73,7 @@ final class TransactionDispatch implements TransactionRunner {
   }
 
   private long runQueued(Client client, long nowMillis, long at) {
-    Command command = (Command) queued.command();
-    assert command != null;
-    if (command.isContainer()) {
-      command = command.subcommand(queued);
-      assert command != null;
-    }
+    Command command = Objects.requireNonNull((Command) queued.command()).called(queued);
     if (!client.user().mayDoAll()) {
       String denied = dispatcher.access().refusalInExec(client, queued, command);
       if (denied != null) {

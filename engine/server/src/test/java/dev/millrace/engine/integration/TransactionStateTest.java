@@ -115,4 +115,13 @@ class TransactionStateTest {
       assertThat(RespClient.render(listener.read())).contains("__keyevent@0__:evicted", "k");
     }
   }
+
+  @Test
+  void execShouldRunAContainerCommandWithoutASubcommand() {
+    try (Conversation talk = new Conversation(directory, 1)) {
+      String commands = talk.ours(0).wire("COMMAND");
+      queue(talk, "COMMAND");
+      assertThat(talk.ours(0).wire("EXEC")).isEqualTo("*1\r\n" + commands);
+    }
+  }
 }
