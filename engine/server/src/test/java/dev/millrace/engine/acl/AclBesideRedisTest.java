@@ -515,4 +515,26 @@ class AclBesideRedisTest {
     talk.say(0, "ACL", "SETUSER", "s", "(+sort %R~*)");
     talk.say(1, "SORT", "l", "BY", "v*", "GET", "v*");
   }
+
+  @Test
+  void sortInAScriptShouldUseThePermissionsOfTheCaller() {
+    talk.say(0, "SET", "secret:1", "7");
+    talk.say(0, "RPUSH", "l", "1");
+    talk.say(
+        0,
+        "FUNCTION",
+        "LOAD",
+        "#!lua name=lib\nredis.register_function('f', function(_, a) return redis.pcall(unpack(a)) end)");
+    talk.say(0, "ACL", "SETUSER", "s", "on", "nopass", "+@all", "~l");
+    talk.say(1, "AUTH", "s", "");
+    for (String sort : List.of("SORT", "SORT_RO")) {
+      for (String option : List.of("BY", "GET")) {
+        for (int client = 0; client < 2; client++) {
+          talk.say(
+              client, "EVAL", "return redis.pcall(unpack(ARGV))", 0, sort, "l", option, "secret:*");
+          talk.say(client, "FCALL", "f", 0, sort, "l", option, "secret:*");
+        }
+      }
+    }
+  }
 }

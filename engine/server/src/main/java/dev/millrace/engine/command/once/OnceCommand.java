@@ -240,6 +240,7 @@ public final class OnceCommand implements AutoCloseable {
       SessionId session) {
     ReplyWriter reply = client.reply();
     own.select(client.database());
+    own.user(client.user());
     byte[] known = runRead("HGET", notes, Long.toString(sequence));
     if (known != null) {
       repeat(reply, known);

@@ -77,11 +77,12 @@ final class ScriptCalls implements AutoCloseable {
     return version;
   }
 
-  /** Starts a script in its caller's database. */
+  /** Starts a script with its caller's database and ACL user. */
   void begin(ScriptRun script, ScriptRunner runsCommands) {
     run = script;
     runner = runsCommands;
     client.select(script.caller.database());
+    client.user(script.caller.user());
     client.reply().protocol(2);
   }
 

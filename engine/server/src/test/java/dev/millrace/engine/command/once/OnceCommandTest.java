@@ -107,6 +107,15 @@ class OnceCommandTest {
   }
 
   @Test
+  void aWrappedSortShouldNotReadForbiddenKeys() {
+    client.text("RPUSH", "app:l", "1");
+    client.text("ACL", "SETUSER", "app", "on", ">p", "~app:*", "+@all");
+    client.text("AUTH", "app", "p");
+    assertThat(once(1, "SORT", "app:l", "GET", "secret:*"))
+        .startsWith("-ERR GET option of SORT denied");
+  }
+
+  @Test
   void deduplicationShouldSurviveAFailoverToStockRedisAndBack() {
     try (RealRedis stock = RealRedis.start("--replicaof", "127.0.0.1 " + server.port())) {
       assertThat(once(1, "INCR", "n")).isEqualTo(":1");
