@@ -322,4 +322,12 @@ class LaterServerCommandsTest {
       assertThat(loaded.digest()).isEqualTo(server.digest());
     }
   }
+
+  @Test
+  void debugListpackShouldAcceptSmallListsAndSets() {
+    client.text("RPUSH", "list", "a");
+    client.text("SADD", "set", "a");
+    assertThat(client.text("DEBUG", "LISTPACK", "list")).startsWith("Listpack structure");
+    assertThat(client.text("DEBUG", "LISTPACK", "set")).startsWith("Listpack structure");
+  }
 }

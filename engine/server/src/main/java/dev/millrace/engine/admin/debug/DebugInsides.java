@@ -5,6 +5,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.value.hash.HashType;
+import dev.millrace.engine.value.list.ListType;
 import dev.millrace.engine.value.set.SetType;
 import dev.millrace.engine.value.sortedset.SortedSetType;
 import java.nio.charset.StandardCharsets;
@@ -78,6 +79,8 @@ final class DebugInsides {
       throw NOT_LISTPACK;
     }
     switch (call.keyspace().valueType(Entry.type(entry))) {
+      case ListType list -> elements = list.length(entry);
+      case SetType set -> elements = set.size(entry);
       case HashType hash -> elements = 2 * hash.length(entry);
       case SortedSetType sorted -> elements = 2 * sorted.size(entry);
       case null, default -> throw NOT_LISTPACK;
