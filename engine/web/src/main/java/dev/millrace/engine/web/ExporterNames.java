@@ -100,7 +100,6 @@ final class ExporterNames {
           active_defrag_hits=defrag_hits active_defrag_key_hits=defrag_key_hits
           active_defrag_key_misses=defrag_key_misses active_defrag_misses=defrag_misses
           client_output_buffer_limit_disconnections=client_output_buffer_limit_disconnections_total
-          client_query_buffer_limit_disconnections=client_query_buffer_limit_disconnections_total
           evicted_clients=evicted_clients_total evicted_scripts=evicted_scripts_total
           expire_cycle_cpu_milliseconds=expire_cycle_cpu_time_ms_total
           expired_stale_perc=expired_stale_percentage expired_subkeys=expired_subkeys_total
