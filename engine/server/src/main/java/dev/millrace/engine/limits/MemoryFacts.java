@@ -6,6 +6,7 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ScriptFootprint;
 import dev.millrace.engine.net.ProcessMemory;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -16,7 +17,7 @@ import java.util.function.LongSupplier;
 final class MemoryFacts implements MemoryStatus {
 
   /** How long a reading of the RSS is reused, as in Redis. Each reading opens a file in /proc. */
-  private static final long RESIDENT_SAMPLE_MILLIS = 100;
+  private static final long RESIDENT_SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ProcessMemory process;
   private final Dataset dataset;
@@ -25,7 +26,7 @@ final class MemoryFacts implements MemoryStatus {
   private final ScriptFootprint scripts;
   private final LongSupplier streamBytes;
   private long residentBytes;
-  private long residentSampledMillis;
+  private long residentSampledNanos;
 
   /**
    * Creates the statistics view.
@@ -86,10 +87,10 @@ final class MemoryFacts implements MemoryStatus {
 
   @Override
   public long residentBytes() {
-    long now = dataset.keyspace.clock().millis();
-    if (residentBytes == 0 || Math.abs(now - residentSampledMillis) >= RESIDENT_SAMPLE_MILLIS) {
+    long now = dataset.keyspace.clock().nanos();
+    if (residentBytes == 0 || now - residentSampledNanos >= RESIDENT_SAMPLE_NANOS) {
       residentBytes = process.residentBytes().orElseGet(this::reservedBytes);
-      residentSampledMillis = now;
+      residentSampledNanos = now;
     }
     return residentBytes;
   }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.info.MemoryPeak;
@@ -15,6 +16,7 @@ import dev.millrace.engine.core.ScriptFootprint;
 import dev.millrace.engine.net.ProcessMemory;
 import dev.millrace.engine.pipeline.Statistics;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -35,9 +37,15 @@ class MemoryFactsTest {
   private final Scripts scripts = new Scripts(engine);
   private final Libraries libraries = new Libraries(engine);
   private long streamBytes;
+  private long rss = 1000;
   private final MemoryFacts facts =
       new MemoryFacts(
-          ProcessMemory.SYSTEM,
+          new ProcessMemory() {
+            @Override
+            public OptionalLong residentBytes() {
+              return OptionalLong.of(rss);
+            }
+          },
           fixture.dataset,
           loading,
           new ClientEviction(fixture.config, fixture.clients, new Statistics()),
@@ -86,5 +94,15 @@ class MemoryFactsTest {
     streamBytes = 0;
     assertThat(peak.usedBytes()).isEqualTo(before);
     assertThat(peak.peakBytes()).isEqualTo(before + 70_000);
+  }
+
+  @Test
+  void shouldRefreshTheRssWhileTheExpiryClockIsStopped() {
+    fixture.dataset.clock.keyspaceLag(wallMillis -> wallMillis - 1);
+    assertThat(facts.residentBytes()).isEqualTo(1000);
+    rss = 2000;
+    await()
+        .pollInSameThread()
+        .untilAsserted(() -> assertThat(facts.residentBytes()).isEqualTo(2000));
   }
 }
