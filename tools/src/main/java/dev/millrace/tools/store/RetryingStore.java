@@ -175,7 +175,9 @@ public final class RetryingStore implements ObjectStore {
   private <T> T retry(String name, Request<T> request) throws StoreException {
     long firstFailureNanos = 0;
     long transfersSeen = -1;
+    int timeouts = 0;
     for (int failures = 0; ; failures++) {
+      long sentNanos = System.nanoTime();
       try {
         return request.send();
       } catch (StoreException failure) {
@@ -185,11 +187,16 @@ public final class RetryingStore implements ObjectStore {
           transfersSeen = bulkTransfers.get();
           firstFailureNanos = System.nanoTime();
         }
+        long now = System.nanoTime();
+        long periodNanos =
+            Math.min(patience.toNanos(), hasReplied ? Long.MAX_VALUE : FIRST_PATIENCE.toNanos());
+        // One hung request can use up the whole retry period, so the first timeout is always
+        // retried.
+        // For example, SeaweedFS hangs a GET if the object is deleted at the same moment.
+        boolean isFirstTimeout = now - sentNanos >= periodNanos && ++timeouts == 1;
         if (failure.kind() != Kind.UNAVAILABLE
             || Thread.currentThread().isInterrupted()
-            || System.nanoTime() - firstFailureNanos
-                >= Math.min(
-                    patience.toNanos(), hasReplied ? Long.MAX_VALUE : FIRST_PATIENCE.toNanos())) {
+            || (now - firstFailureNanos >= periodNanos && !isFirstTimeout)) {
           throw failure;
         }
         sleep(backoff(failures), name);

@@ -6,6 +6,7 @@ import static dev.millrace.tools.store.StoreException.Kind.UNAVAILABLE;
 import static dev.millrace.tools.store.Stores.bytes;
 import static dev.millrace.tools.store.Stores.failure;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.millrace.tools.store.MemoryStore.Hook;
 import dev.millrace.tools.store.ObjectStore.Condition;
@@ -46,6 +47,21 @@ class RetryingStoreTest {
     memory.before(failing(Integer.MAX_VALUE));
 
     failure(UNAVAILABLE, () -> new RetryingStore(memory, Duration.ofMillis(10)).list(""));
+  }
+
+  @Test
+  void aRetryThatTimesOutShouldGetOneMoreAttempt() {
+    Duration retryPeriod = Duration.ofSeconds(1);
+    memory.before((_, name) -> {
+      if (counts.sent(Operation.LIST) > 1) {
+        await().pollDelay(retryPeriod).until(() -> true);
+      }
+      throw MemoryStore.unavailable(name);
+    });
+    ObjectStore hanging =
+        new RetryingStore(memory, retryPeriod, new RateLimit(Long.MAX_VALUE), counts);
+    failure(UNAVAILABLE, () -> hanging.list(""));
+    assertThat(counts.sent(Operation.LIST)).as("a quick failure and two timeouts").isEqualTo(3);
   }
 
   @Test
