@@ -25,6 +25,7 @@
  *   <li>{@code millrace-certificates}: reloads certificates for {@code tls-auto-reload-interval}.
  *   <li>{@code millrace-times}: records the replication offset over time, for point-in-time
  *       recovery.
+ *   <li>{@code forced-end}: halts the server if SHUTDOWN FORCE makes no progress.
  *   <li>{@code migrate-watchdog}: closes idle or stalled MIGRATE connections.
  *   <li>{@code http-*}, {@code changes}: serve the HTTP port and the change stream, each in its
  *       plugin.
