@@ -67,4 +67,12 @@ class FileTroubleTest {
     assertThat(FileTrouble.inWords(new NoSuchFileException("/a")))
         .hasMessage("/a: No such file or directory");
   }
+
+  @Test
+  void shouldRecognizeAWrappedLackOfDescriptors() {
+    IOException cause = new FileSystemException("/a", null, "Too many open files");
+    assertThat(FileTrouble.isLackOfDescriptors(new IOException("cannot write", cause))).isTrue();
+    assertThat(FileTrouble.isLackOfDescriptors(new IOException("cannot write", new IOException())))
+        .isFalse();
+  }
 }

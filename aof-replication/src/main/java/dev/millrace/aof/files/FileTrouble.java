@@ -55,9 +55,11 @@ public final class FileTrouble {
     };
   }
 
-  /** Whether the process or the system had too many open files. */
-  public static boolean isLackOfDescriptors(IOException failure) {
-    return String.valueOf(failure.getMessage()).contains("Too many open files");
+  /** Whether the failure, or one of its causes, is "Too many open files". */
+  public static boolean isLackOfDescriptors(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return String.valueOf(failure.getMessage()).contains("Too many open files")
+        || (cause != null && isLackOfDescriptors(cause));
   }
 
   /** Wraps a file system exception with a readable message; returns other exceptions unchanged. */

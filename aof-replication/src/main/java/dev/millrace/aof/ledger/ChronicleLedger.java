@@ -148,10 +148,8 @@ public final class ChronicleLedger implements Ledger {
     if (synced >= upTo || suspended) {
       return;
     }
-    // Callers recognize these two errors and retry, so do not wrap them.
-    if (unwritable != null
-        && (unwritable instanceof DiskFullException
-            || FileTrouble.isLackOfDescriptors(unwritable))) {
+    // Callers recognize a full disk by the exception's type, so do not wrap it.
+    if (unwritable instanceof DiskFullException) {
       throw unwritable;
     }
     throw new IOException("the ledger cannot be written", unwritable);
@@ -373,10 +371,11 @@ public final class ChronicleLedger implements Ledger {
           "Ledger {} was lost and is being recreated: {}", files.directory(), failure.toString());
       return true;
     }
-    // A lack of descriptors does not damage the files. Keep them, so that a restart in the meantime
-    // still finds the replication IDs.
-    IOException stale = lackOfDescriptorsIn(failure);
-    if (stale == null) {
+    IOException stale = null;
+    if (FileTrouble.isLackOfDescriptors(failure)) {
+      // The files are intact. Keep them, so that a restart still finds the replication IDs.
+      stale = new IOException(FileTrouble.of(failure), failure);
+    } else {
       try {
         files.putAside();
       } catch (IOException e) {
@@ -387,15 +386,6 @@ public final class ChronicleLedger implements Ledger {
       suspend(failure, stale);
     }
     return true;
-  }
-
-  private static @Nullable IOException lackOfDescriptorsIn(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof IOException io && FileTrouble.isLackOfDescriptors(io)) {
-        return io;
-      }
-    }
-    return null;
   }
 
   private void suspend(Throwable failure, @Nullable IOException stale) {
