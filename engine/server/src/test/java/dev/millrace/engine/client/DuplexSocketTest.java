@@ -7,12 +7,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 class DuplexSocketTest {
+  private static final Semaphore MAY_INITIALIZE = new Semaphore(0);
+
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   private final DuplexSocket.Receiver oneByte =
       new DuplexSocket.Receiver() {
@@ -72,6 +76,38 @@ class DuplexSocketTest {
     try (LocalPeer peer = new LocalPeer()) {
       DuplexSocket.to(peer.endpoint(), untrusted, "test").start(oneByte);
       assertThat(events.take()).isEqualTo("lost: untrusted");
+    }
+  }
+
+  /**
+   * A class whose initialization blocks. Each virtual thread that uses it pins a carrier thread.
+   */
+  private static final class SlowClass {
+    static {
+      MAY_INITIALIZE.acquireUninterruptibly();
+    }
+
+    static void use() {}
+  }
+
+  @Test
+  void shouldConnectWhileOtherVirtualThreadsWaitForAClass() throws Exception {
+    int cores = Math.min(Runtime.getRuntime().availableProcessors(), 64);
+    CountDownLatch running = new CountDownLatch(cores);
+    try (LocalPeer peer = new LocalPeer()) {
+      for (int i = 0; i < cores; i++) {
+        Thread.startVirtualThread(() -> {
+          running.countDown();
+          SlowClass.use();
+        });
+      }
+      running.await();
+      DuplexSocket.to(peer.endpoint(), Transport.plain(64), "test").start(oneByte);
+      try (Socket _ = peer.accept()) {
+        assertThat(events.take()).isEqualTo("connected");
+      }
+    } finally {
+      MAY_INITIALIZE.release();
     }
   }
 }
