@@ -15,10 +15,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,9 +56,9 @@ final class LeftoverLog {
       LOG.warn("cannot read {}, ignoring it: {}", rdb, e.getMessage());
       return;
     }
-    long saved = savedSeconds(rdb, told);
-    long written = writtenSeconds(log);
-    if (saved <= written || isPastOf(log, told)) {
+    Instant saved = savedAt(rdb, told);
+    Instant written = writtenAt(log);
+    if (!isLater(saved, written, log) || isPastOf(log, told)) {
       return;
     }
     Path aside = OldLogs.aside(environment, log, OldLogs.OLDER);
@@ -68,9 +68,20 @@ final class LeftoverLog {
             + " The AOF was renamed to {}, unchanged. With appendonly yes in the"
             + " configuration, the AOF is always loaded instead",
         rdb,
-        Instant.ofEpochSecond(saved),
-        Instant.ofEpochSecond(written),
+        saved,
+        written,
         aside);
+  }
+
+  /**
+   * Whether the RDB file was saved after the last write to the AOF. Within one second, an AOF of
+   * Redis wins, because Redis may have been writing both files at once.
+   */
+  private static boolean isLater(Instant saved, Instant written, Path log) throws IOException {
+    return saved.getEpochSecond() > written.getEpochSecond()
+        || (saved.isAfter(written)
+            && Files.isDirectory(log)
+            && !historyOf(FileSegmentStore.existing(log)).isEmpty());
   }
 
   /** The AOF directory, or the single AOF file of a redis-server before version 7. */
@@ -79,27 +90,37 @@ final class LeftoverLog {
     return single == null ? config.persistence.logDirectory() : single;
   }
 
-  /** The RDB's creation time. Prefers the header, because a copied file has a newer mtime. */
-  private static long savedSeconds(Path rdb, Map<String, String> told) throws IOException {
-    String created = told.getOrDefault("ctime", "");
-    return created.matches("\\d{1,18}") ? Long.parseLong(created) : seconds(rdb);
+  /**
+   * When the save began. Uses the time in the RDB's header, because the file may be a later copy.
+   * The header has only whole seconds, so the fraction comes from the file's creation time.
+   */
+  private static Instant savedAt(Path rdb, Map<String, String> told) throws IOException {
+    String seconds = told.getOrDefault("ctime", "");
+    if (!seconds.matches("\\d{1,16}")) {
+      return modifiedAt(rdb);
+    }
+    Instant header = Instant.ofEpochSecond(Long.parseLong(seconds));
+    Instant created =
+        Files.readAttributes(rdb, BasicFileAttributes.class).creationTime().toInstant();
+    return created.getEpochSecond() == header.getEpochSecond() ? created : header;
   }
 
-  private static long writtenSeconds(Path log) throws IOException {
+  private static Instant writtenAt(Path log) throws IOException {
     if (Files.isRegularFile(log)) {
-      return seconds(log);
+      return modifiedAt(log);
     }
-    long newest = 0;
+    Instant newest = Instant.EPOCH;
     try (Stream<Path> files = Files.list(log)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        newest = Math.max(newest, seconds(file));
+        Instant modified = modifiedAt(file);
+        newest = modified.isAfter(newest) ? modified : newest;
       }
     }
     return newest;
   }
 
-  private static long seconds(Path file) throws IOException {
-    return Files.getLastModifiedTime(file).to(TimeUnit.SECONDS);
+  private static Instant modifiedAt(Path file) throws IOException {
+    return Files.getLastModifiedTime(file).toInstant();
   }
 
   /**

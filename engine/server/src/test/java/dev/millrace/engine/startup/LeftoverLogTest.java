@@ -15,7 +15,9 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -117,5 +119,31 @@ class LeftoverLogTest {
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
     LeftoverLog.putAside(Environment.SYSTEM, config);
     assertThat(kept()).contains("appendonlydir");
+  }
+
+  @Test
+  void shouldPreferAnRdbThatWasSavedLaterInTheSameSecond() throws Exception {
+    Config config = configured();
+    DiskLogSettings.open(Environment.SYSTEM, config).close();
+    Path rdb = Files.createFile(directory.resolve("dump.rdb"));
+    Instant saved = Files.readAttributes(rdb, BasicFileAttributes.class).creationTime().toInstant();
+    rdb(saved.getEpochSecond(), FOREIGN, 14);
+    Files.setLastModifiedTime(rdb, FileTime.from(saved));
+
+    setAofTime(saved.plusMillis(1));
+    LeftoverLog.putAside(Environment.SYSTEM, config);
+    assertThat(kept()).contains("appendonlydir");
+
+    setAofTime(saved.minusMillis(1));
+    LeftoverLog.putAside(Environment.SYSTEM, config);
+    assertThat(kept()).doesNotContain("appendonlydir");
+  }
+
+  private void setAofTime(Instant written) throws IOException {
+    try (Stream<Path> files = Files.list(directory.resolve("appendonlydir"))) {
+      for (Path file : files.toList()) {
+        Files.setLastModifiedTime(file, FileTime.from(written));
+      }
+    }
   }
 }
