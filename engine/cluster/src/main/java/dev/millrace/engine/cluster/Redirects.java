@@ -97,6 +97,7 @@ final class Redirects implements SlotCheck {
       return null;
     }
     boolean asking = client.isAsking() || command.has(CommandFlag.ASKING);
+    client.options().wasAsking(client.isAsking());
     if (client.isAsking() && endsAsking(client, command)) {
       client.asking(false);
     }
@@ -284,7 +285,7 @@ final class Redirects implements SlotCheck {
     if (refusal != null) {
       return refusal;
     }
-    String elsewhere = redirection(caller, request, command, caller.isAsking());
+    String elsewhere = redirection(caller, request, command, caller.options().wasAsking());
     if (elsewhere == null) {
       return null;
     }

@@ -10,6 +10,7 @@ public final class ClientOptions {
   private boolean noEvict;
   private boolean debugsScripts;
   private boolean readsFromReplica;
+  private boolean wasAsking;
   private boolean understandsRedirects;
   private String libraryName = "";
   private String libraryVersion = "";
@@ -46,6 +47,15 @@ public final class ClientOptions {
 
   public void readsFromReplica(boolean value) {
     readsFromReplica = value;
+  }
+
+  /** Whether the client sent ASKING before the script or transaction that it is running. */
+  public boolean wasAsking() {
+    return wasAsking;
+  }
+
+  public void wasAsking(boolean value) {
+    wasAsking = value;
   }
 
   /** Whether the client has sent {@code CLIENT CAPA redirect}. */

@@ -116,9 +116,14 @@ public final class Dispatcher implements AutoCloseable {
       client.transaction().abort();
       errors.failed(client, replyMark, error);
     }
+    endUnit(client);
+    return endNanos;
+  }
+
+  /** Called after a client's top-level command, and after each attempt to resume a blocked one. */
+  void endUnit(Client client) {
     unitEnd.ended(client);
     call.current(null);
-    return endNanos;
   }
 
   /**

@@ -113,6 +113,7 @@ final class WaiterDispatch {
     } else {
       attempted.begin(attempt, wait.firstKey(), wait.keys());
     }
+    call.current(client);
     boolean failed = dispatcher.work(client, served, command, attempted, nowMillis);
     boolean answered = attempted.answered;
     effects.flushTo(sink);
@@ -122,6 +123,7 @@ final class WaiterDispatch {
       command.statistics().ended(0, failed);
       dispatcher.ended(client, served, command, wait.spentNanos());
     }
+    dispatcher.endUnit(client);
     return answered;
   }
 

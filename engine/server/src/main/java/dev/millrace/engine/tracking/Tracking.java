@@ -7,6 +7,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.KeyFinder;
+import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.TrackedKeys;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.HeapShare;
@@ -186,6 +187,14 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   }
 
   @Override
+  public void waits(Client client, Request request, Command command) {
+    TrackingState state = of(client);
+    if (state != null) {
+      state.cachingWhenBlocked = state.caching;
+    }
+  }
+
+  @Override
   public void begins(Client client, Request request, Command command) {
     scriptHasRead = false;
   }
@@ -199,18 +208,21 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
       scriptHasRead = true;
       return;
     }
-    // Track for the script's caller, not for the script pseudo-client.
+    // Track for the script's caller, not for the script pseudo-client. The internal reads of
+    // MILLRACE ONCE also arrive here, and are not tracked.
     Client caller = call.current();
     TrackingState state = caller == null ? null : of(caller);
-    if (caller != null && state != null) {
+    if (caller != null && state != null && caller.runsScript()) {
       remember(caller, state, request, command);
     }
   }
 
   private void remember(Client client, TrackingState state, Request request, Command command) {
+    boolean caching =
+        client.blocker() instanceof KeyWait ? state.cachingWhenBlocked : state.caching;
     if (state.broadcast
-        || (state.optIn && !state.caching)
-        || (state.optOut && state.caching)
+        || (state.optIn && !caching)
+        || (state.optOut && caching)
         || command.has(CommandFlag.PUBSUB)) {
       return;
     }

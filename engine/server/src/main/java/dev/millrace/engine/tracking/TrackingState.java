@@ -20,6 +20,9 @@ public final class TrackingState {
   /** Whether CLIENT CACHING applies to the next command. */
   boolean caching;
 
+  /** Whether CLIENT CACHING applies to the command on which the client is blocked. */
+  boolean cachingWhenBlocked;
+
   /** Whether the redirect target has disconnected. */
   boolean brokenRedirect;
 

@@ -330,4 +330,10 @@ class LaterServerCommandsTest {
     assertThat(client.text("DEBUG", "LISTPACK", "list")).startsWith("Listpack structure");
     assertThat(client.text("DEBUG", "LISTPACK", "set")).startsWith("Listpack structure");
   }
+
+  @Test
+  void aclCheckCmdShouldRejectAWrongNumberOfArguments() {
+    assertThat(client.wire("EVAL", "return redis.acl_check_cmd('get')", 0))
+        .startsWith("-ERR Wrong number of args for redis.acl_check_cmd()");
+  }
 }

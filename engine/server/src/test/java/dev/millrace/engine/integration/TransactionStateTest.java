@@ -121,7 +121,7 @@ class TransactionStateTest {
     try (Conversation talk = new Conversation(directory, 1)) {
       String commands = talk.ours(0).wire("COMMAND");
       queue(talk, "COMMAND");
-      assertThat(talk.ours(0).wire("EXEC")).isEqualTo("*1\r\n" + commands);
+      assertThat(talk.ours(0).wire("EXEC")).isEqualTo("*2\r\n" + commands + "+PONG\r\n");
     }
   }
 }

@@ -68,6 +68,28 @@ class TwoMastersTest {
   }
 
   @Test
+  void askingShouldCoverTheCommandsOfOneScript() {
+    second.text("CLUSTER", "SETSLOT", 3300, "IMPORTING", first.text("CLUSTER", "MYID"));
+    String script = "return redis.call('INCR', 'b')";
+    second.text("ASKING");
+    assertThat(second.text("EVAL", script, 1, "b")).isEqualTo("1");
+    second.text("ASKING");
+    second.text("MULTI");
+    second.text("EVAL", script, 1, "b");
+    assertThat(second.text("EXEC")).isEqualTo("[2]");
+
+    assertThat(second.wire("EVAL", script, 1, "a")).contains("non local key");
+  }
+
+  @Test
+  void millraceOnceShouldRespectClusterRestrictions() {
+    String session = first.text("MILLRACE", "SESSION");
+    assertThat(first.text("MILLRACE", "ONCE", session, 1, "INCR", "b")).isEqualTo("1");
+    assertThat(first.wire("MILLRACE", "ONCE", session, 2, "MOVE", "b", 1))
+        .startsWith("-ERR MOVE is not allowed in cluster mode");
+  }
+
+  @Test
   void shouldAnswerOnTheBusWhileAScriptIsBusy() {
     first.text("CONFIG", "SET", "busy-reply-threshold", 10);
     cluster.first.connect().send("EVAL", "while true do end", 0);

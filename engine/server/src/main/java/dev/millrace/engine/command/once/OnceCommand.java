@@ -196,9 +196,14 @@ public final class OnceCommand implements AutoCloseable {
       throw new CommandError(
           "ERR MILLRACE ONCE supports only non-blocking write commands that name their keys");
     }
-    if (!runner.get().mayRun(call.client(), nested(call.request()), command)) {
+    Request wrapped = nested(call.request());
+    if (!runner.get().mayRun(call.client(), wrapped, command)) {
       throw new CommandError(
           "NOPERM this user has no permissions to run the '" + command.fullName() + "' command");
+    }
+    String clusterError = runner.get().denial(call.client(), wrapped, command);
+    if (clusterError != null) {
+      throw new CommandError(clusterError);
     }
     if (evicts.getAsBoolean()) {
       throw new CommandError(

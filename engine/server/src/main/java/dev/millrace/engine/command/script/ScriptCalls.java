@@ -327,6 +327,9 @@ final class ScriptCalls implements AutoCloseable {
       throw LuaError.table("ERR Invalid command passed to redis.acl_check_cmd()");
     }
 
+    if (!version.isRedis70() && !command.called(request).accepts(request.argc())) {
+      throw LuaError.table("ERR Wrong number of args for redis.acl_check_cmd()");
+    }
     boolean allowed =
         Objects.requireNonNull(runner).mayRun(current().caller, request, command.called(request));
     LuaApi.pushBoolean(lua, allowed ? 1 : 0);

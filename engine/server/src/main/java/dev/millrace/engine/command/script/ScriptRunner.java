@@ -17,7 +17,7 @@ public interface ScriptRunner {
    */
   @Nullable String refusal(Command command);
 
-  /** The ACL error if the script's caller may not run the command, or null. */
+  /** The ACL or cluster error if the script's caller may not run the command, or null. */
   @Nullable String denial(Client caller, Request request, Command command);
 
   /** Whether the ACL allows the script's caller to run the command. */
