@@ -26,11 +26,13 @@
  *   <li>{@code millrace-times}: records the replication offset over time, for point-in-time
  *       recovery.
  *   <li>{@code forced-end}: halts the server if SHUTDOWN FORCE makes no progress.
+ *   <li>{@code forced-end-log}, {@code signal-log}: write to the server log during a shutdown,
+ *       which a hung disk must not block.
  *   <li>{@code migrate-watchdog}: closes idle or stalled MIGRATE connections.
  *   <li>{@code http-*}, {@code changes}: serve the HTTP port and the change stream, each in its
  *       plugin.
- *   <li>{@code to-voters}, {@code to-voter}, {@code to-node}, {@code voter-health-*}: belong to the
- *       consensus plugin.
+ *   <li>{@code to-voters}, {@code to-voter}, {@code to-node}, {@code voter-health-*}, {@code
+ *       consensus-*}: belong to the consensus plugin.
  * </ul>
  *
  * <p>At most 16 {@code transfer-*} threads run at once. {@code millrace-ledger} loads Chronicle

@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>With a persistent AOF, replicas get data only after it is written to the AOF, so the journal
  * thread does the notifying. This order keeps a replica from being ahead of a crashed master, which
- * would force a full sync.
+ * would force a full sync. {@link FeederPacing} makes two exceptions: voters, and a stalled
+ * journal.
  *
  * <p>Threads: {@link #feed} runs on the journal thread or on the feeder thread, which consumes the
  * stream ring. The executor adds and removes senders and sets the {@link Order}.
