@@ -159,7 +159,9 @@ final class ConsensusNode
     present.tick();
     busy.ticked(now, present.peers().busyNotices());
     abilities.update(present.peers().awaited());
-    clients.update(named(present.group()), present.isServing() || present.hearsLeader());
+    clients.update(
+        named(present.group()),
+        present.availability().isServing() || present.availability().hearsLeader());
     // Refresh the commit offset even if no reply is waiting for it. Redis and Valkey replicas are
     // sent the stream only up to that offset. If it stood still, they would not receive the
     // leader's PINGs.
@@ -277,18 +279,19 @@ final class ConsensusNode
    */
   void requireAudience(Client client) {
     Member present = member;
-    if (present == null || present.isServing() || config.cluster.enabled.value()) {
+    if (present == null || present.availability().isServing() || config.cluster.enabled.value()) {
       return;
     }
     if (client.connection() != null && clients.mayBeMisled(client)) {
       client.closeAfterReply();
-      throw new CommandError(Objects.requireNonNull(present.refusal(true, 0, false)));
+      throw new CommandError(
+          Objects.requireNonNull(present.availability().refusal(true, 0, false)));
     }
   }
 
   @Override
   public void refused(Client client) {
-    if (member != null && !member.isServing() && clients.mayBeMisled(client)) {
+    if (member != null && !member.availability().isServing() && clients.mayBeMisled(client)) {
       client.closeAfterReply();
     }
   }
@@ -350,14 +353,17 @@ final class ConsensusNode
     if (command.has(CommandFlag.PUBSUB)) {
       // Followers always accept Pub/Sub commands. A leader must commit a message before it replies,
       // so it refuses these commands while it is unable to commit.
-      return present != null && present.leads() ? present.refusal(false, 0, false) : null;
+      return present != null && present.leads()
+          ? present.availability().refusal(false, 0, false)
+          : null;
     }
     if (present == null) {
       return "LOADING This node is loading its consensus group membership.";
     }
     String refusal =
-        present.refusal(
-            command.isWrite(), host.copiesWanted(), config.consensus.staleReads.value());
+        present
+            .availability()
+            .refusal(command.isWrite(), host.copiesWanted(), config.consensus.staleReads.value());
     return refusal != null || abilities.areComplete()
         ? refusal
         : abilities.refusal(command.fullName());
@@ -372,7 +378,7 @@ final class ConsensusNode
     out.field(
         "consensus_state",
         present == null ? "starting" : present.state().name().toLowerCase(Locale.ROOT));
-    out.field("consensus_in_sync", present != null && present.isInSync());
+    out.field("consensus_in_sync", present != null && present.availability().isInSync());
     if (group != null) {
       out.field("consensus_epoch", group.epoch());
       out.field("consensus_leader", group.leader().address());

@@ -56,9 +56,6 @@ public class Member implements CommitOffset.Source {
   /** The time that a takeover allows for the voters' replies. */
   private static final long VOTERS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final String NO_LEADER =
-      "MASTERDOWN The voters have not elected a leader yet, or cannot be reached.";
-
   private final String name;
   private final long timeout;
   private final Host host;
@@ -68,6 +65,7 @@ public class Member implements CommitOffset.Source {
   private final RollCall rollCall;
   private final Candidacy candidacy;
   private final LeaderWatch watch;
+  private final Availability availability;
   private final FollowerReads reads;
   private final Peers peers;
 
@@ -98,8 +96,9 @@ public class Member implements CommitOffset.Source {
     rollCall = new RollCall(name, self, host, timeout);
 
     watch = new LeaderWatch(self, host, timeout);
+    availability = new Availability(this, host, watch);
     // Reads wait up to two timeouts, as the leader may first have to remove a failed follower.
-    reads = new FollowerReads(self, host, 2 * timeout, this::groupIfReadable);
+    reads = new FollowerReads(self, host, 2 * timeout, availability::groupIfReadable);
     peers = new Peers(this, self, host, watch);
     long mayLeadFrom = host.nanos() + promise(longest);
     candidacy =
@@ -147,12 +146,6 @@ public class Member implements CommitOffset.Source {
     return reads;
   }
 
-  private @Nullable Group groupIfReadable() {
-    Group known = group;
-    boolean isLinked = state == State.FOLLOWING && host.isLinkUp();
-    return isLinked && known != null && isMemberOf(known) ? known : null;
-  }
-
   /** The handler of node-to-node messages. */
   public final Peers peers() {
     return peers;
@@ -163,41 +156,9 @@ public class Member implements CommitOffset.Source {
     return leadership;
   }
 
-  /** Whether this node is the leader, is not handing over, and has not lost its quorum. */
-  public final boolean isServing() {
-    return leadership != null && leadership.refusal(false, 0) == null;
-  }
-
-  /** Whether this node is a follower and is receiving data from its leader. */
-  public final boolean hearsLeader() {
-    return state == State.FOLLOWING && host.silence() >= 0 && !watch.isLost();
-  }
-
-  /** Why a command on the dataset is refused now, or null. */
-  public @Nullable String refusal(boolean isWrite, int copiesWanted, boolean staleReads) {
-    if (leadership != null) {
-      return leadership.refusal(isWrite, copiesWanted);
-    }
-    if (!isWrite && host.servesFollowerReads()) {
-      return reads.admit();
-    }
-    if (!isWrite && staleReads) {
-      return null;
-    }
-    return state == State.FOLLOWING
-        ? "READONLY This node is a follower; send the command to the leader at "
-            + watch.address()
-            + "."
-        : NO_LEADER;
-  }
-
-  /** Whether this node is a serving leader, or a follower that could take over at once. */
-  public boolean isInSync() {
-    if (leadership != null) {
-      return departure == null && isServing();
-    }
-    Group known = group;
-    return hearsLeader() && known != null && mayLead(known) && !needsRollCall(known);
+  /** Which commands this node can serve now. */
+  public final Availability availability() {
+    return availability;
   }
 
   /** Makes this node the leader, or reports why not. */
@@ -215,6 +176,10 @@ public class Member implements CommitOffset.Source {
   public final void leave() {
     departure = new Departure(this, host, host.nanos() + timeout);
     host.tickSoon();
+  }
+
+  boolean isLeaving() {
+    return departure != null;
   }
 
   /** Whether the node can stop without making the others wait. */

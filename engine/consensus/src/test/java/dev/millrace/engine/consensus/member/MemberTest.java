@@ -132,32 +132,34 @@ class MemberTest {
   void onlyTheLeaderOrAnElectableFollowerShouldReportBeingInSync() {
     followOther();
     Member member = restarted(50);
-    assertThat(member.isInSync()).as("before it knows the group").isFalse();
+    assertThat(member.availability().isInSync()).as("before it knows the group").isFalse();
     host.silence = 0;
     ticks(member, 5);
-    assertThat(member.isInSync()).as("listed as a member, but not confirmed").isFalse();
+    assertThat(member.availability().isInSync())
+        .as("listed as a member, but not confirmed")
+        .isFalse();
 
     host.verdict = Verdict.OK;
     ticks(member, 2);
-    assertThat(member.isInSync()).as("confirmed by the leader").isTrue();
+    assertThat(member.availability().isInSync()).as("confirmed by the leader").isTrue();
 
     propose(new Proposal.Dismiss("g", "id", group().version(), OTHER, "self"));
     ticks(member, 5);
-    assertThat(member.isInSync()).as("dismissed").isFalse();
+    assertThat(member.availability().isInSync()).as("dismissed").isFalse();
 
     propose(new Proposal.Admit("g", "id", group().version(), OTHER, "self", "here:1"));
     ticks(member, 5);
-    assertThat(member.isInSync()).as("admitted again").isTrue();
+    assertThat(member.availability().isInSync()).as("admitted again").isTrue();
 
     host.silence = -1;
-    assertThat(member.isInSync()).as("without a link").isFalse();
+    assertThat(member.availability().isInSync()).as("without a link").isFalse();
 
     ticks(member, 50);
     assertThat(host.leads).isTrue();
-    assertThat(member.isInSync()).as("leading").isTrue();
+    assertThat(member.availability().isInSync()).as("leading").isTrue();
 
     member.leave();
-    assertThat(member.isInSync()).as("about to stop").isFalse();
+    assertThat(member.availability().isInSync()).as("about to stop").isFalse();
   }
 
   @Test
@@ -256,7 +258,7 @@ class MemberTest {
     ticks(member, 30);
     assertThat(host.followed).isEmpty();
     assertThat(host.notes).singleElement().asString().contains("keys of its own");
-    assertThat(member.refusal(false, 0, false)).startsWith("MASTERDOWN");
+    assertThat(member.availability().refusal(false, 0, false)).startsWith("MASTERDOWN");
   }
 
   @Test
@@ -433,7 +435,7 @@ class MemberTest {
     host.isDiskLost = true;
     ticks(member, 4);
     assertThat(host.leads).isFalse();
-    assertThat(member.refusal(false, 0, false)).startsWith("MASTERDOWN");
+    assertThat(member.availability().refusal(false, 0, false)).startsWith("MASTERDOWN");
     host.isDiskLost = false;
     host.durable = host.end;
     ticks(member, 15);
@@ -445,14 +447,16 @@ class MemberTest {
     Member member = node("");
     ticks(member, 15);
     assertThat(member.state()).isEqualTo(Member.State.LEADING);
-    assertThat(member.refusal(true, 0, false)).isNull();
-    assertThat(member.refusal(true, 1, false)).startsWith("NOREPLICAS");
+    assertThat(member.availability().refusal(true, 0, false)).isNull();
+    assertThat(member.availability().refusal(true, 1, false)).startsWith("NOREPLICAS");
     Group led = Objects.requireNonNull(register.find("g"));
     propose(new Proposal.Lead("g", led.id(), 2, OTHER, true));
     ticks(member, 4);
     assertThat(member.state()).isEqualTo(Member.State.FOLLOWING);
     assertThat(host.followed).isEqualTo("there:1");
-    assertThat(member.refusal(false, 0, false)).startsWith("READONLY").contains("there:1");
-    assertThat(member.refusal(false, 0, true)).isNull();
+    assertThat(member.availability().refusal(false, 0, false))
+        .startsWith("READONLY")
+        .contains("there:1");
+    assertThat(member.availability().refusal(false, 0, true)).isNull();
   }
 }

@@ -238,7 +238,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     if (asked == null) {
       return "connection refused";
     }
-    String refusal = asked.refusal(value != null, world.copiesWanted, false);
+    String refusal = asked.availability().refusal(value != null, world.copiesWanted, false);
     if (refusal != null) {
       return refusal;
     }
