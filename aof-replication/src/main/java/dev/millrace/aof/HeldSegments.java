@@ -102,26 +102,26 @@ final class HeldSegments {
     return new OffsetRange(Math.min(start, end), end);
   }
 
-  /** See {@link SegmentedLog#roomBytes}. */
+  /** See {@link LogRetention#roomBytes}. */
   long roomBytes() {
     return roomBytes;
   }
 
-  /** See {@link SegmentedLog#retentionBytes}. */
+  /** See {@link LogRetention#retentionBytes}. */
   long retentionBytes(long written, LogOptions options) {
     List<BaseInfo> all = bases.all();
     return Math.min(
         Retention.sizeLimit(all, options), Retention.volumeLimit(all, written, roomBytes));
   }
 
-  /** See {@link SegmentedLog#lastLimit}. */
+  /** See {@link LogRetention#lastLimit}. */
   RetentionLimit lastLimit() {
     return Arrays.stream(segments).anyMatch(Segment::isBad)
         ? RetentionLimit.BAD_SEGMENT
         : lastLimit;
   }
 
-  /** See {@link SegmentedLog#headroom}. */
+  /** See {@link LogRetention#headroom}. */
   @Nullable Headroom headroom(long offset, long end, LogOptions options) {
     Segment segment = find(offset);
     return store.isInMemory() || segment == null
@@ -166,12 +166,12 @@ final class HeldSegments {
     return pins.leastOffset() != Long.MAX_VALUE;
   }
 
-  /** See {@link SegmentedLog#keepFor}. */
+  /** See {@link LogRetention#keepFor}. */
   void keepFor(long offset) {
     followedFrom = offset;
   }
 
-  /** See {@link SegmentedLog#claim}. */
+  /** See {@link LogRetention#claim}. */
   void claim(List<Claim> all) {
     claims = all;
   }

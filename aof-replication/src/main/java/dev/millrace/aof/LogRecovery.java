@@ -86,13 +86,13 @@ final class LogRecovery {
         SegmentedLog.LOGGER.warn("{}: {}", store.directory(), line);
       }
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
-      log.baseClaims().restore();
+      log.retention().baseClaims().restore();
       log.checks().readDoubts();
       // Delete old segments now only if disk space is low. We do not know yet which segments the
       // replicas need, so pretend that a replica needs all of them.
-      log.claim(List.of(Claim.connectedAt(0)));
+      log.retention().claim(List.of(Claim.connectedAt(0)));
       log.retire();
-      log.claim(List.of());
+      log.retention().claim(List.of());
       opened = true;
       return log;
     } finally {

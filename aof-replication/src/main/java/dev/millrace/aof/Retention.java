@@ -94,7 +94,7 @@ final class Retention {
    * space that would be free without any segments, subtracts the size of one more base snapshot,
    * and halves the result.
    *
-   * @param roomBytes see {@link SegmentedLog#roomBytes}
+   * @param roomBytes see {@link LogRetention#roomBytes}
    */
   static long volumeLimit(List<BaseInfo> bases, long written, long roomBytes) {
     long afterBase = bases.isEmpty() ? 0 : Math.max(0, written - bases.getFirst().offset());
@@ -249,7 +249,7 @@ final class Retention {
    * deletion.
    *
    * @param end the stream's end offset, which may exceed the written offset
-   * @param roomBytes see {@link SegmentedLog#roomBytes}
+   * @param roomBytes see {@link LogRetention#roomBytes}
    */
   static Headroom headroom(
       Segment segment,

@@ -10,11 +10,7 @@ import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.ledger.ChronicleLedger;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
-import dev.millrace.aof.retention.BaseClaims;
-import dev.millrace.aof.retention.Claim;
-import dev.millrace.aof.retention.Headroom;
 import dev.millrace.aof.retention.Pin;
-import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.OffsetRange;
@@ -65,6 +61,7 @@ public final class SegmentedLog implements AutoCloseable {
   private final HeldSegments segments;
   private final HeldBases bases;
   private final BaseDrafts drafts;
+  private final LogRetention retention;
   private final FileChecks checks;
   private final SegmentCompression compression;
   private volatile boolean closed;
@@ -101,6 +98,7 @@ public final class SegmentedLog implements AutoCloseable {
     this.bases = new HeldBases(store, ledger, clockMillis, manifest, found.bases());
     this.segments = new HeldSegments(store, ledger, clockMillis, bases, found.segments());
     this.drafts = new BaseDrafts(this, segments);
+    this.retention = new LogRetention(this, segments, bases);
     this.checks = new FileChecks(this, scanner, segments, bases);
     this.compression = new SegmentCompression(this, segments);
     this.history = found.recovery().history();
@@ -190,46 +188,9 @@ public final class SegmentedLog implements AutoCloseable {
     return fsyncs;
   }
 
-  /**
-   * Returns the free disk space plus the size of the files that are kept only for replicas. The
-   * value dates from the last retention check. Any thread.
-   */
-  public long roomBytes() {
-    return segments.roomBytes();
-  }
-
-  /**
-   * Approximately how many bytes on disk retention keeps, given the size and disk space limits. Any
-   * thread.
-   */
-  public long retentionBytes() {
-    return segments.retentionBytes(written, options);
-  }
-
-  /**
-   * The retention limit that caused the last segment deletion; initially the size limit. Any
-   * thread.
-   */
-  public RetentionLimit lastLimit() {
-    return segments.lastLimit();
-  }
-
-  /**
-   * Returns the bytes and time left before retention deletes {@code offset}, given that the stream
-   * ends at {@code end}. Any thread.
-   *
-   * @return null if the offset is not on disk
-   */
-  public @Nullable Headroom headroom(long offset, long end) {
-    return segments.headroom(offset, end, options);
-  }
-
-  /**
-   * Returns how much more can be written before retention deletes data that a replica still needs.
-   * The {@link Claim} gives the replica's offset.
-   */
-  public @Nullable Headroom headroom(Claim claim, long end) {
-    return segments.headroom(claim, end, options);
+  /** What retention keeps, and for whom. Any thread. */
+  public LogRetention retention() {
+    return retention;
   }
 
   /**
@@ -279,28 +240,6 @@ public final class SegmentedLog implements AutoCloseable {
   /** Like {@link #pin}, for an external reader. The pin is revoked when disk space runs low. */
   public @Nullable Pin pinForReader(long offset) {
     return segments.pin(Pin.Holder.READER, offset);
-  }
-
-  /**
-   * Retains the AOF from {@code offset} on for change stream (CDC) readers. Overrides the size and
-   * time limits of retention, but not the disk space limit. Any thread.
-   *
-   * @param offset {@link Long#MAX_VALUE} when no reader needs the AOF any more
-   */
-  public void keepFor(long offset) {
-    segments.keepFor(offset);
-  }
-
-  /**
-   * Replaces the list of replica offsets. Segments that those replicas need are kept. Any thread.
-   */
-  public void claim(List<Claim> claims) {
-    segments.claim(claims);
-  }
-
-  /** The reservations that keep base snapshots on disk while replicas receive them. Any thread. */
-  public BaseClaims baseClaims() {
-    return bases.claims();
   }
 
   /** Whether an open {@link Pin} protects any part of the AOF from deletion. */

@@ -40,9 +40,9 @@ class BaseClaimsTest {
 
   private long rewriteAndClaim() throws IOException {
     long offset = rewrite();
-    List<BaseClaim> claims = new ArrayList<>(fixture.log.baseClaims().all());
+    List<BaseClaim> claims = new ArrayList<>(fixture.log.retention().baseClaims().all());
     claims.add(new BaseClaim(claims.size() - 1, new Claim(offset, offset)));
-    fixture.log.baseClaims().set(claims);
+    fixture.log.retention().baseClaims().set(claims);
     return offset;
   }
 
@@ -59,7 +59,7 @@ class BaseClaimsTest {
     long newest = rewrite();
     assertThat(offsets(fixture.log)).containsExactly(newest, previous, second, first);
 
-    fixture.log.baseClaims().set(List.of());
+    fixture.log.retention().baseClaims().set(List.of());
     fixture.log.retire();
 
     assertThat(offsets(fixture.log)).containsExactly(newest, previous);
@@ -109,7 +109,7 @@ class BaseClaimsTest {
             OPTIONS);
 
     assertThat(offsets(log)).hasSize(3).contains(claimed);
-    assertThat(log.baseClaims().all())
+    assertThat(log.retention().baseClaims().all())
         .containsExactly(new BaseClaim(-1, Claim.connectedAt(claimed)));
   }
 

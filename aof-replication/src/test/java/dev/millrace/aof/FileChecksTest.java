@@ -144,7 +144,7 @@ class FileChecksTest {
     assertThat(log.checks().badFiles()).isOne();
     assertThat(log.checks().needsRepair()).isFalse();
     assertThat(log.openTransfer(end - 1)).isNull();
-    assertThat(log.lastLimit()).isEqualTo(RetentionLimit.BAD_SEGMENT);
+    assertThat(log.retention().lastLimit()).isEqualTo(RetentionLimit.BAD_SEGMENT);
     log.retire();
     assertThat(segment(0).range().start()).isEqualTo(end);
   }

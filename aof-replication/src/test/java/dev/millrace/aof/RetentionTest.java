@@ -56,7 +56,7 @@ class RetentionTest {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     long second = fixture.log.segments().get(1).range().start();
-    fixture.log.keepFor(second);
+    fixture.log.retention().keepFor(second);
     adoptBase(fixture, stream.end());
     assertThat(fixture.log.held().start()).isEqualTo(second);
 
@@ -64,7 +64,7 @@ class RetentionTest {
     fixture.log.retire();
     assertThat(fixture.log.held().start()).isGreaterThan(second);
 
-    fixture.log.keepFor(Long.MAX_VALUE);
+    fixture.log.retention().keepFor(Long.MAX_VALUE);
     fixture.log.retire();
     assertThat(fixture.log.held().start()).isEqualTo(stream.end());
   }
@@ -96,13 +96,13 @@ class RetentionTest {
     fixture.store.setCapacity(fixture.store.used() + kept);
     fixture.log.retire();
     assertThat(fixture.log.segments()).as("as much is left as is kept").hasSize(5);
-    assertThat(fixture.log.roomBytes()).isEqualTo(2 * kept);
+    assertThat(fixture.log.retention().roomBytes()).isEqualTo(2 * kept);
     fixture.store.setCapacity(fixture.store.used());
     fixture.log.retire();
     long start = fixture.log.held().start();
-    assertThat(fixture.log.lastLimit()).isEqualTo(RetentionLimit.VOLUME);
+    assertThat(fixture.log.retention().lastLimit()).isEqualTo(RetentionLimit.VOLUME);
     assertThat(kept - start).isBetween(1L, fixture.store.usableBytes());
-    assertThat(fixture.log.roomBytes()).isEqualTo(kept);
+    assertThat(fixture.log.retention().roomBytes()).isEqualTo(kept);
     SegmentInfo needed = fixture.log.segments().getLast();
     assertThat(needed.range().start()).isEqualTo(stream.end());
   }
@@ -211,16 +211,16 @@ class RetentionTest {
   void onlyWritesAfterAReplicaDisconnectsShouldCountTowardTheRetentionSize() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogOptions.DEFAULTS.withRetention(50, Long.MAX_VALUE));
-    fixture.log.claim(List.of(Claim.connectedAt(1)));
+    fixture.log.retention().claim(List.of(Claim.connectedAt(1)));
     adoptBase(fixture, stream.end());
     assertThat(fixture.log.held().start()).isZero();
 
     Claim absent = new Claim(1, stream.end());
-    fixture.log.claim(List.of(absent));
+    fixture.log.retention().claim(List.of(absent));
     fixture.write(new byte[50]);
     fixture.log.retire();
     assertThat(fixture.log.held().start()).isZero();
-    assertThat(fixture.log.headroom(absent, stream.end() + 20))
+    assertThat(fixture.log.retention().headroom(absent, stream.end() + 20))
         .isEqualTo(Headroom.within(50, 20, "aof-retention-size"));
 
     fixture.write(new byte[1]);

@@ -217,10 +217,10 @@ class SegmentCompressionTest {
 
     assertThat(stored).isBetween(limit - 15_000, limit);
     assertThat(oldest).isPositive().isLessThan(stream.end() - 4 * limit);
-    assertThat(Check.present(log.headroom(oldest, stream.end()), "headroom").bytes())
+    assertThat(Check.present(log.retention().headroom(oldest, stream.end()), "headroom").bytes())
         .isEqualTo(limit - stored);
     Claim absent = new Claim(oldest, oldest);
-    assertThat(Check.present(log.headroom(absent, stream.end()), "headroom").bytes())
+    assertThat(Check.present(log.retention().headroom(absent, stream.end()), "headroom").bytes())
         .isEqualTo(limit - stored);
   }
 

@@ -344,7 +344,10 @@ final class Reader implements AutoCloseable {
       return Outcome.AWAITS_CHANGES;
     }
     readNanos += System.nanoTime() - begin;
-    keptBytes = question.changesGroups() ? retentionBytes.getAsLong() : now.log().retentionBytes();
+    keptBytes =
+        question.changesGroups()
+            ? retentionBytes.getAsLong()
+            : now.log().retention().retentionBytes();
     if (question.changesGroups()) {
       try {
         groupsChanged(now, question, reply);
@@ -443,7 +446,7 @@ final class Reader implements AutoCloseable {
   }
 
   private void keepFrom(SegmentedLog log, long offset) {
-    log.keepFor(Math.max(offset, log.writtenOffset() - retentionBytes.getAsLong()));
+    log.retention().keepFor(Math.max(offset, log.writtenOffset() - retentionBytes.getAsLong()));
   }
 
   private void refresh(ChangeStream now) throws IOException {

@@ -203,7 +203,7 @@ public final class Bases {
    * Whether a base snapshot is likely to fit on the disk, counting space that retention can free.
    */
   public boolean isLikelyToFit(SegmentedLog log) {
-    return expectedBytes(log, log.writtenOffset()) < log.roomBytes();
+    return expectedBytes(log, log.writtenOffset()) < log.retention().roomBytes();
   }
 
   private long expectedBytes(SegmentedLog log, long offset) {

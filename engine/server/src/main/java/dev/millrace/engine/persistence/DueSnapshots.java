@@ -46,7 +46,8 @@ record DueSnapshots(
             settings.autoAofRewritePercentage.value(), settings.autoAofRewriteMinSize.value());
     long duringBytes = bases.bytesDuringNewest(log);
     if (log.isInMemory()
-        || !rule.isDue(baseBytes, duringBytes, total, snapshots.datasetBytes(), log.roomBytes())) {
+        || !rule.isDue(
+            baseBytes, duringBytes, total, snapshots.datasetBytes(), log.retention().roomBytes())) {
       return false;
     }
     LOG.info(

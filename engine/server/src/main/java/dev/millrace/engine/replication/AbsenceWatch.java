@@ -136,7 +136,7 @@ final class AbsenceWatch {
     return Outlook.of(
         replica,
         sources,
-        log == null ? null : log.headroom(replica.offset(), sources.end()),
+        log == null ? null : log.retention().headroom(replica.offset(), sources.end()),
         replication.claims().graceOf(replica, sources.end(), nowMillis),
         backlogBytes.getAsLong(),
         rate.bytesPerSecond(sources.end(), nowMillis));

@@ -135,7 +135,7 @@ final class LagWatch {
     // Compute how much more the replica may lag. Its transfer fails only if unsent data is deleted
     // from the AOF, so use the sent offset instead of the acknowledged one.
     long pinned = Math.min(end, replica.sentOffset());
-    Headroom onDisk = log == null ? null : log.headroom(Claim.connectedAt(pinned), end);
+    Headroom onDisk = log == null ? null : log.retention().headroom(Claim.connectedAt(pinned), end);
     Trend trend = trends.get(replica);
     return new Lag(
         bytes,

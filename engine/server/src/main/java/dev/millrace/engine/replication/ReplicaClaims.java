@@ -36,7 +36,7 @@ final class ReplicaClaims {
   void restore(long nowMillis) {
     SegmentedLog open = log.log();
     if (open != null) {
-      bases.restore(open.baseClaims().all(), nowMillis);
+      bases.restore(open.retention().baseClaims().all(), nowMillis);
     }
   }
 
@@ -55,7 +55,7 @@ final class ReplicaClaims {
     if (open == null) {
       return;
     }
-    open.baseClaims().set(onBases);
+    open.retention().baseClaims().set(onBases);
     List<Claim> claims = new ArrayList<>();
     for (Replica replica : replicas.attached()) {
       AbsentReplica position = replica.position();
@@ -68,7 +68,7 @@ final class ReplicaClaims {
       }
     }
     replicas.absent().graces().forEach(grace -> claims.add(grace.claim()));
-    open.claim(claims);
+    open.retention().claim(claims);
   }
 
   /**
@@ -79,7 +79,7 @@ final class ReplicaClaims {
     SegmentedLog open = log.log();
     for (Grace grace : replicas.absent().graces()) {
       if (open != null && grace.replica().address().equals(replica.address())) {
-        Headroom bytes = open.headroom(grace.claim(), end);
+        Headroom bytes = open.retention().headroom(grace.claim(), end);
         return bytes == null
             ? null
             : bytes.during(graceMillis.getAsLong(), nowMillis - grace.sinceMillis());

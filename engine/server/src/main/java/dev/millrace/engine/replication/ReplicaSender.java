@@ -270,7 +270,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
         && log != null
         && needed < feeds.backlog().held().start()
         && needed < log.held().start()) {
-      fail(log.lastLimit().lossAt(offset));
+      fail(log.retention().lastLimit().lossAt(offset));
     }
   }
 
@@ -383,7 +383,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
       fail(
           open == null
               ? "offset " + offset + " is no longer in the backlog"
-              : open.lastLimit().lossAt(offset));
+              : open.retention().lastLimit().lossAt(offset));
       return;
     }
     var _ =

@@ -151,7 +151,7 @@ final class ReplicationFacts implements ReplicationStatus {
       out.field("log_written_offset", open.writtenOffset());
       out.field("log_durable_offset", open.durableOffset());
       writeSegments(out, open.segments());
-      out.field("log_retention_bytes", open.isInMemory() ? 0 : open.retentionBytes());
+      out.field("log_retention_bytes", open.isInMemory() ? 0 : open.retention().retentionBytes());
     }
     out.field("repl_bytes_from_backlog", sent.backlogBytes());
     out.field("repl_bytes_from_log", sent.logBytes());

@@ -291,7 +291,7 @@ final class Resyncs {
         stream.offset(),
         feeds.backlog().held(),
         log == null ? null : log.held(),
-        log == null ? RetentionLimit.SIZE : log.lastLimit(),
+        log == null ? RetentionLimit.SIZE : log.retention().lastLimit(),
         fullSyncs.datasetBytes(),
         settings.maxGapPercent());
   }

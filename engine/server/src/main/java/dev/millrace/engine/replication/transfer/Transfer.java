@@ -101,7 +101,7 @@ public final class Transfer implements Runnable {
     try (pin;
         SegmentSource opened = log.openTransfer(offset, this::keepPaceWhileVerifying)) {
       if (opened == null) {
-        throw new IOException(log.lastLimit().lossAt(offset));
+        throw new IOException(log.retention().lastLimit().lossAt(offset));
       }
       // The SegmentSource now protects the unread part of the AOF from deletion, so release the pin
       // that did so until now (laws L3, L4).

@@ -1,0 +1,82 @@
+package dev.millrace.aof;
+
+import dev.millrace.aof.retention.BaseClaims;
+import dev.millrace.aof.retention.Claim;
+import dev.millrace.aof.retention.Headroom;
+import dev.millrace.aof.retention.RetentionLimit;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets replicas and change stream readers keep AOF files from being deleted, and reports how close
+ * retention is to its limits. {@link Retention} has the rules for deletion.
+ *
+ * <p>Threads: any.
+ */
+public final class LogRetention {
+  private final SegmentedLog log;
+  private final HeldSegments segments;
+  private final HeldBases bases;
+
+  LogRetention(SegmentedLog log, HeldSegments segments, HeldBases bases) {
+    this.log = log;
+    this.segments = segments;
+    this.bases = bases;
+  }
+
+  /**
+   * Returns the free disk space plus the size of the files that are kept only for replicas. The
+   * value dates from the last retention check.
+   */
+  public long roomBytes() {
+    return segments.roomBytes();
+  }
+
+  /** Approximately how many bytes on disk retention keeps, given the size and disk space limits. */
+  public long retentionBytes() {
+    return segments.retentionBytes(log.writtenOffset(), log.options());
+  }
+
+  /** The retention limit that caused the last segment deletion; initially the size limit. */
+  public RetentionLimit lastLimit() {
+    return segments.lastLimit();
+  }
+
+  /**
+   * Returns the bytes and time left before retention deletes {@code offset}, given that the stream
+   * ends at {@code end}.
+   *
+   * @return null if the offset is not on disk
+   */
+  public @Nullable Headroom headroom(long offset, long end) {
+    return segments.headroom(offset, end, log.options());
+  }
+
+  /**
+   * Returns how much more can be written before retention deletes data that a replica still needs.
+   * The {@link Claim} gives the replica's offset.
+   */
+  public @Nullable Headroom headroom(Claim claim, long end) {
+    return segments.headroom(claim, end, log.options());
+  }
+
+  /**
+   * Retains the AOF from {@code offset} on for change stream (CDC) readers. Overrides the size and
+   * time limits of retention, but not the disk space limit.
+   *
+   * @param offset {@link Long#MAX_VALUE} when no reader needs the AOF any more
+   */
+  public void keepFor(long offset) {
+    segments.keepFor(offset);
+  }
+
+  /** Replaces the list of replica offsets. Segments that those replicas need are kept. */
+  public void claim(List<Claim> claims) {
+    segments.claim(claims);
+  }
+
+  /** The reservations that keep base snapshots on disk while replicas receive them. */
+  public BaseClaims baseClaims() {
+    return bases.claims();
+  }
+}
